@@ -46,7 +46,11 @@ impl RoutingFlags {
             LastCommand::Reset => *self = RoutingFlags::default(),
             LastCommand::Other => {}
         }
-        if command != LastCommand::Asking && !in_transaction {
+
+        // An `ASK` says only that one command's keys have left the source. If the flag stayed, a later
+        // command could create a second copy of a key. A transaction keeps it, because `EXEC` is routed too.
+        let is_used_up = command != LastCommand::Asking && !in_transaction;
+        if is_used_up {
             self.asking = false;
         }
         // </exercise>

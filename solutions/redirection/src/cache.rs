@@ -129,41 +129,56 @@ impl Cache {
     /// Index `masters` with `slot.index()`. [`Cache::place`] returns the index of a node, even of a new one.
     pub fn answered(&mut self, errand: &mut InFlightRequest, answer: &Answer) -> Next {
         // <exercise 8.6>
+        // A reply is final even on the last attempt, so the retry limit does not apply to it.
         if *answer == Answer::Reply {
             return Next::Done;
         }
-        let asking = std::mem::take(&mut errand.asking);
+
+        // `ASKING` is valid only at the node that an `ASK` has named, and only while the migration lasts.
+        let was_asking = std::mem::take(&mut errand.asking);
         let next = match answer {
             Answer::Reply => Next::Done,
+
+            // Slots rarely move alone: a failover or a resharding has probably changed others too.
             Answer::Moved(slot, to) => {
                 self.masters[slot.index()] = Some(self.place(to));
                 self.stale = true;
                 errand.to = to.clone();
                 Next::Send
             }
+
+            // The source still owns the slot and may have its other keys, so the table stays as it is.
             Answer::Ask(_, to) => {
                 errand.to = to.clone();
                 errand.asking = true;
                 Next::Send
             }
+
+            // The remaining keys need time to move. Without `ASKING`, the target would answer `MOVED`.
             Answer::TryAgain => {
-                errand.asking = asking;
+                errand.asking = was_asking;
                 Next::Wait
             }
+
+            // An outage usually ends with a failover, which takes time and changes the table.
             Answer::Down => {
                 self.stale = true;
                 Next::Wait
             }
+
+            // The node may be dead. Any other node can redirect the client to its replacement.
             Answer::Broken => {
                 self.stale = true;
-                let here = self.places.iter().position(|place| *place == errand.to);
-                let other = here.map_or(0, |here| (here + 1) % self.places.len().max(1));
-                if let Some(place) = self.places.get(other) {
+                let current = self.places.iter().position(|place| *place == errand.to);
+                let following = current.and_then(|index| self.places.get(index + 1));
+                if let Some(place) = following.or(self.places.first()) {
                     errand.to = place.clone();
                 }
                 Next::Wait
             }
         };
+
+        // Two nodes that each consider the other the owner would redirect the client forever.
         if errand.again >= MAX_ATTEMPTS {
             return Next::GiveUp;
         }

@@ -91,41 +91,63 @@ pub type Mend<N> = Repair<N>;
 ///      and `Stable`. Then `Tell` all other nodes who the owner is.
 pub fn close<N: Copy + Eq>(findings: &[Finding<N>]) -> Result<Vec<Repair<N>>, Unclear> {
     // <exercise 8.10 close>
-    let candidate = |f: &Finding<N>| f.owns || f.keys > 0;
-    let mut candidates = findings.iter().filter(|f| candidate(f));
-    let alone = candidates.next().filter(|only| only.owns && candidates.next().is_none());
-    let taken = alone.is_none();
-    let owner = match alone {
-        Some(owner) => owner,
-        None => {
-            let max_keys = findings.iter().map(|f| f.keys).max().filter(|&keys| keys > 0).ok_or(Unclear)?;
-            findings.iter().find(|f| f.keys == max_keys).ok_or(Unclear)?
-        }
+    // A claim counts only if no other node has a claim or keys. Otherwise the node with the most keys takes
+    // the slot, so that the fewest keys have to move.
+    let is_candidate = |f: &Finding<N>| f.owns || f.keys > 0;
+    let candidates: Vec<&Finding<N>> = findings.iter().filter(|f| is_candidate(f)).collect();
+    let is_disputed = !matches!(candidates[..], [only] if only.owns);
+    let owner = if is_disputed {
+        let max_keys = findings.iter().map(|f| f.keys).max().filter(|&keys| keys > 0).ok_or(Unclear)?;
+        findings.iter().find(|f| f.keys == max_keys).ok_or(Unclear)?
+    } else {
+        candidates[0]
     };
-    let others = || findings.iter().filter(|f| f.node != owner.node);
-    let yields = |f: &Finding<N>| taken && candidate(f);
-    let stale = |f: &Finding<N>| f.migrating.is_some() && !yields(f);
-    let importers: Vec<N> =
-        others().filter(|f| !stale(f) && (yields(f) || f.importing.is_some())).map(|f| f.node).collect();
+    let others: Vec<&Finding<N>> = findings.iter().filter(|f| f.node != owner.node).collect();
 
+    // The new owner takes a new epoch, or gossip could give the slot back to a rival with a greater one.
     let mut repairs = Vec::new();
-    if taken {
+    let yields = |f: &Finding<N>| is_disputed && is_candidate(f);
+    if is_disputed {
         repairs.extend([Repair::Stable { at: owner.node }, Repair::Own { at: owner.node }]);
-        repairs.extend(others().filter(|f| yields(f)).map(|f| Repair::Yield { at: f.node, to: owner.node }));
+        for rival in others.iter().filter(|f| yields(f)) {
+            repairs.push(Repair::Yield { at: rival.node, to: owner.node });
+        }
     }
-    repairs.extend(others().filter(|f| stale(f)).map(|f| Repair::Stable { at: f.node }));
-    if let Some(target) = owner.migrating.filter(|_| !taken) {
-        let is_importing = importers.contains(&target);
-        repairs.push(match is_importing {
-            true => Repair::Transfer { from: owner.node, to: target },
-            false => Repair::Stable { at: owner.node },
-        });
-        repairs.extend(importers.iter().filter(|&&at| at != target).map(|&at| Repair::Stable { at }));
-    } else if !importers.is_empty() {
+
+    // Only an owner can migrate a slot, so `MIGRATING` on any other node is left from an earlier attempt.
+    let mut importers = Vec::new();
+    for other in &others {
+        let has_stale_flag = other.migrating.is_some() && !yields(other);
+        if has_stale_flag {
+            repairs.push(Repair::Stable { at: other.node });
+        } else if yields(other) || other.importing.is_some() {
+            importers.push(other.node);
+        }
+    }
+
+    // If source and target still agree on a migration, it is finished. No other node has keys in that case,
+    // so any remaining flags can simply be cleared.
+    if let Some(target) = owner.migrating.filter(|_| !is_disputed) {
+        if importers.contains(&target) {
+            repairs.push(Repair::Transfer { from: owner.node, to: target });
+        } else {
+            repairs.push(Repair::Stable { at: owner.node });
+        }
+        for &at in importers.iter().filter(|&&at| at != target) {
+            repairs.push(Repair::Stable { at });
+        }
+        return Ok(repairs);
+    }
+
+    // A node that does not own the slot accepts `MIGRATE` only while it is importing, so its keys must move
+    // before its flag is cleared.
+    if !importers.is_empty() {
         for &from in &importers {
             repairs.extend([Repair::MoveKeys { from, to: owner.node }, Repair::Stable { at: from }]);
         }
-        repairs.extend(others().map(|f| Repair::Tell { at: f.node, owner: owner.node }));
+        for other in &others {
+            repairs.push(Repair::Tell { at: other.node, owner: owner.node });
+        }
     }
     Ok(repairs)
     // </exercise>
@@ -138,13 +160,17 @@ pub fn close<N: Copy + Eq>(findings: &[Finding<N>]) -> Result<Vec<Repair<N>>, Un
 /// other node with keys: `Yield`, `MoveKeys`, `Stable`.
 pub fn cover<N: Copy + Eq>(findings: &[Finding<N>], spare: N) -> Vec<Repair<N>> {
     // <exercise 8.10 cover>
+    // The node with the most keys takes the slot, so that the fewest keys have to move.
     let holders: Vec<&Finding<N>> = findings.iter().filter(|f| f.keys > 0).collect();
     let max_keys = holders.iter().map(|f| f.keys).max().unwrap_or(0);
     let owner = holders.iter().find(|f| f.keys == max_keys).map_or(spare, |f| f.node);
+
     let mut repairs = vec![Repair::Own { at: owner }];
     if holders.len() > 1 {
         repairs.push(Repair::Stable { at: owner });
     }
+
+    // `Yield` flags the node `IMPORTING`. Without that flag, it would redirect the `MIGRATE` to the owner.
     for from in holders.iter().filter(|f| f.node != owner) {
         repairs.push(Repair::Yield { at: from.node, to: owner });
         repairs.push(Repair::MoveKeys { from: from.node, to: owner });

@@ -127,24 +127,35 @@ impl<N: Copy + Eq> SlotState<N> {
     ///   are `bump_epoch` and `tell_all`. In all other cases that flag stays, and there is no new epoch.
     pub fn set_slot(&mut self, command: SetSlot<N>) -> Result<Effects, SetSlotError> {
         // <exercise 8.5>
-        let mine = self.owner == Some(self.me);
+        let is_owner = self.owner == Some(self.me);
         let mut effects = Effects::default();
         match command {
-            SetSlot::Migrating(_) if !mine => return Err(SetSlotError::NotTheOwner),
+            SetSlot::Migrating(_) if !is_owner => return Err(SetSlotError::NotTheOwner),
             SetSlot::Migrating(to) => self.moving.to = Some(to),
-            SetSlot::Importing(_) if mine => return Err(SetSlotError::AlreadyTheOwner),
+            SetSlot::Importing(_) if is_owner => return Err(SetSlotError::AlreadyTheOwner),
             SetSlot::Importing(from) => self.moving.from = Some(from),
             SetSlot::Stable => self.moving = Moving::STABLE,
-            SetSlot::Node(owner) if mine && owner != self.me && self.keys > 0 => {
-                return Err(SetSlotError::KeysLeft);
-            }
-            SetSlot::Node(owner) => {
+
+            SetSlot::Node(new_owner) => {
+                // Clients would be redirected to the new owner, so keys left here would be unreachable.
+                let gives_away = is_owner && new_owner != self.me;
+                if gives_away && self.keys > 0 {
+                    return Err(SetSlotError::KeysLeft);
+                }
+                self.owner = Some(new_owner);
+                effects.lost = gives_away;
+
+                // Gossip from the target may have taken the slot before this command arrives, so the flag
+                // is cleared whether or not this node was still the owner.
                 if self.keys == 0 {
                     self.moving.to = None;
                 }
-                self.owner = Some(owner);
-                effects.lost = mine && owner != self.me;
-                if owner == self.me && self.moving.from.take().is_some() {
+
+                // The other nodes accept the new claim only if its epoch is greater than the source's.
+                // Until they hear of it, they redirect clients to the source, so they are told at once.
+                let ends_import = new_owner == self.me && self.moving.from.is_some();
+                if ends_import {
+                    self.moving.from = None;
                     effects.bump_epoch = true;
                     effects.tell_all = true;
                 }

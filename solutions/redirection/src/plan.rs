@@ -61,14 +61,20 @@ impl<N> Share<N> {
 pub fn reshard<N: Copy>(sources: &[Share<N>], count: usize) -> Vec<Pick<N>> {
     // <exercise 8.8>
     let total: usize = sources.iter().map(|share| share.slots.len()).sum();
-    let mut sorted: Vec<&Share<N>> = sources.iter().collect();
-    sorted.sort_by_key(|share| std::cmp::Reverse(share.slots.len()));
+
+    // The sort is stable, so the first of several equally large sources stays in front.
+    let mut largest_first: Vec<&Share<N>> = sources.iter().collect();
+    largest_first.sort_by_key(|share| std::cmp::Reverse(share.slots.len()));
+
     let mut picks = Vec::new();
-    for (index, share) in sorted.into_iter().enumerate() {
-        let all = count * share.slots.len();
-        let part = if index == 0 { all.div_ceil(total.max(1)) } else { all / total.max(1) };
+    for (index, share) in largest_first.into_iter().enumerate() {
+        // If every share were rounded down, a request for a few slots might move none at all.
+        let scaled = count * share.slots.len();
+        let part = if index == 0 { scaled.div_ceil(total.max(1)) } else { scaled / total.max(1) };
         let part = part.min(count - picks.len());
-        picks.extend(share.slots.iter().take(part).map(|slot| Pick { slot, from: share.node }));
+        for slot in share.slots.iter().take(part) {
+            picks.push(Pick { slot, from: share.node });
+        }
     }
     picks
     // </exercise>
@@ -92,17 +98,27 @@ pub fn rebalance<N: Copy>(shares: &[Share<N>], threshold: f32) -> Vec<Portion<N>
     if total_weight <= 0.0 {
         return Vec::new();
     }
-    let part = |share: &Share<N>| (f64::from(Slot::COUNT) * f64::from(share.weight) / total_weight) as i64;
-    let too_far = |share: &Share<N>| {
-        let (part, slots) = (part(share), share.slots.len());
-        let distance = (100.0 - 100.0 * part as f64 / slots as f64).abs();
-        threshold > 0.0 && if slots > 0 { distance > f64::from(threshold) } else { part > 1 }
+    let fair_share =
+        |share: &Share<N>| (f64::from(Slot::COUNT) * f64::from(share.weight) / total_weight) as i64;
+
+    // Migrations cost traffic and redirections, so a small imbalance is not worth correcting.
+    let is_unbalanced = |share: &Share<N>| match share.slots.len() {
+        0 => fair_share(share) > 1,
+        slots => {
+            let percent_off = (100.0 - 100.0 * fair_share(share) as f64 / slots as f64).abs();
+            percent_off > f64::from(threshold)
+        }
     };
-    if !shares.iter().any(too_far) {
+    let is_worthwhile = threshold > 0.0 && shares.iter().any(is_unbalanced);
+    if !is_worthwhile {
         return Vec::new();
     }
+
     let mut balances: Vec<(N, i64)> =
-        shares.iter().map(|share| (share.node, share.slots.len() as i64 - part(share))).collect();
+        shares.iter().map(|share| (share.node, share.slots.len() as i64 - fair_share(share))).collect();
+
+    // Rounding down leaves a few slots in nobody's share. Some node must take them, or a node of weight 0
+    // might not be emptied.
     let mut left_over: i64 = balances.iter().map(|(_, balance)| balance).sum();
     while left_over > 0 && balances.iter().any(|(_, balance)| *balance <= 0) {
         for (_, balance) in &mut balances {
@@ -112,16 +128,24 @@ pub fn rebalance<N: Copy>(shares: &[Share<N>], threshold: f32) -> Vec<Portion<N>
             }
         }
     }
+
+    // Each portion settles at least one of its two nodes, so there are fewer portions than nodes.
     balances.sort_by_key(|(_, balance)| *balance);
     let mut portions = Vec::new();
-    let (mut receiver, mut donor) = (0, balances.len() - 1);
+    let mut receiver = 0;
+    let mut donor = balances.len() - 1;
     while balances[receiver].1 < 0 && balances[donor].1 > 0 {
         let count = (-balances[receiver].1).min(balances[donor].1);
         portions.push(Portion { from: balances[donor].0, to: balances[receiver].0, count: count as usize });
         balances[receiver].1 += count;
         balances[donor].1 -= count;
-        receiver += usize::from(balances[receiver].1 == 0);
-        donor -= usize::from(balances[donor].1 == 0);
+
+        if balances[receiver].1 == 0 {
+            receiver += 1;
+        }
+        if balances[donor].1 == 0 {
+            donor -= 1;
+        }
     }
     portions
     // </exercise>

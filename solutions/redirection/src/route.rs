@@ -175,9 +175,15 @@ pub fn refused<N: Copy + Eq>(asked: &Asked, view: &View<N>) -> Option<Route<N>> 
     if view.owner.is_none() {
         return Some(Route::Unbound);
     }
+
+    // Two slots are refused even if this node owns both. Otherwise the command would work until a
+    // resharding separates them.
     if asked.crosses {
         return Some(Route::CrossSlot);
     }
+
+    // While the cluster is down, this node may have been replaced without knowing it. A read would then be
+    // stale, which an operator may accept, but a write would be lost.
     match view.serving {
         Serving::All => None,
         Serving::Reads if asked.write => Some(Route::DownForWrites),
@@ -192,8 +198,19 @@ pub fn refused<N: Copy + Eq>(asked: &Asked, view: &View<N>) -> Option<Route<N>> 
 pub fn at_rest<N: Copy + Eq>(asked: &Asked, view: &View<N>) -> Route<N> {
     // <exercise 8.2>
     let Some(owner) = view.owner else { return Route::Unbound };
-    let is_replica_read = asked.read_only && !asked.write && view.my_master == Some(owner);
-    if owner == view.me || is_replica_read { Route::Serve } else { Route::Moved(owner) }
+    if owner == view.me {
+        return Route::Serve;
+    }
+
+    // A replica has only its own master's keys, and may lag behind, so the client must accept stale data
+    // with `READONLY`. A write here would never reach the master.
+    let replicates_owner = view.my_master == Some(owner);
+    let accepts_stale_read = asked.read_only && !asked.write;
+    if replicates_owner && accepts_stale_read {
+        return Route::Serve;
+    }
+
+    Route::Moved(owner)
     // </exercise>
 }
 
@@ -209,24 +226,38 @@ pub fn on_the_move<N: Copy + Eq>(
     held: impl FnOnce() -> KeyCounts,
 ) -> Option<Route<N>> {
     // <exercise 8.3>
-    let leaving = view.moving.to.filter(|_| view.owner == Some(view.me));
-    let arriving = leaving.is_none() && view.moving.from.is_some();
-    if leaving.is_none() && !arriving {
+    // `MIGRATING` stays set when gossip takes the slot away, but a former owner must answer `MOVED`.
+    let is_owner = view.owner == Some(view.me);
+    let migrating_to = view.moving.to.filter(|_| is_owner);
+    let is_importing = view.moving.from.is_some();
+    if migrating_to.is_none() && !is_importing {
         return None;
     }
+
+    // `MIGRATE` is what moves the keys. If a missing key redirected it, the migration could not finish.
     if asked.migrate {
         return Some(Route::Serve);
     }
-    if let Some(target) = leaving {
+
+    // A key that the source lacks has moved or is new. Either way it belongs on the target, so the source
+    // only ever loses keys. If the keys are split, neither node can serve until the rest have moved.
+    if let Some(target) = migrating_to {
         return match held() {
             KeyCounts { missing: 0, .. } => None,
             KeyCounts { present: 0, .. } => Some(Route::Ask(target)),
             _ => Some(Route::TryAgain),
         };
     }
+
+    // `ASKING` shows that the client has tried the source first. Without it, the key may still be there,
+    // and a write here would create a second copy.
     if !asked.asking {
         return None;
     }
-    if asked.several && held().missing > 0 { Some(Route::TryAgain) } else { Some(Route::Serve) }
+
+    // The target cannot tell whether a missing key is still on the source. For a single key, the `ASK` has
+    // already shown that it is not.
+    let may_be_split = asked.several && held().missing > 0;
+    Some(if may_be_split { Route::TryAgain } else { Route::Serve })
     // </exercise>
 }

@@ -69,6 +69,7 @@ impl Member for Process {
             Request::Move(to) => io.send(to, Message::Come),
             Request::Incr(client, key) => match self.keys[key] {
                 KeyState::Here(value) => {
+                    // Save before replying, or a crash would give the same number to the next client.
                     let value = value.plus_one();
                     self.put(key, KeyState::Here(value), io);
                     io.report(Answer::Value(client, value));
@@ -86,6 +87,8 @@ impl Member for Process {
                 self.source = Some(from);
                 self.alarm(io);
             }
+
+            // A key that is gone keeps its value, because the `Take` may be lost and the key fetched again.
             Message::Fetch(key) => {
                 if let KeyState::Here(value) | KeyState::Gone(value, _) = self.keys[key] {
                     // Save first: after a crash, this node must not increment a key that the target has.
@@ -93,6 +96,7 @@ impl Member for Process {
                     io.send(from, Message::Take(key, value));
                 }
             }
+
             Message::Take(key, value) => {
                 // Ignore a late duplicate: the key may have been incremented or moved on since.
                 if self.keys[key] == KeyState::Before {
@@ -104,6 +108,8 @@ impl Member for Process {
     }
 
     fn alarm(&mut self, io: &mut Io<Self>) {
+        // Only one key is in transit at a time. The link is slow, so more would queue up, and their retries
+        // would congest it further.
         let next = self.keys.iter().position(|state| *state == KeyState::Before);
         if let (Some(key), Some(source)) = (next, self.source) {
             io.send(source, Message::Fetch(key));

@@ -199,27 +199,45 @@ impl<N: Copy> Transfer<N> {
         // <exercise 8.7>
         let others = self.others.len();
         let next = match (&mut self.stage, told) {
+            // Announcements only save time, because gossip also spreads the new owner. So no reply to one,
+            // and no lost reply, is a reason to stop.
             (Stage::Announce(index), _) if *index + 1 < others => Stage::Announce(*index + 1),
             (Stage::Announce(_) | Stage::Done, _) => Stage::Done,
+
+            // A `MIGRATE` that timed out may have left copies on the target. Clients use the source's copy
+            // as long as it exists, so overwriting the target's loses nothing.
             (Stage::Send { replace, .. }, Told::Lost | Told::BusyKey) => {
                 *replace = true;
                 return Progress::Again;
             }
+
+            // The command may not have been executed, and every command is safe to repeat.
             (_, Told::Lost) => return Progress::Again,
+
+            // The target is flagged first, or it would send back the clients that the source redirects. If it
+            // owns the slot already, an earlier attempt has crashed after the handover.
             (Stage::Importing, Told::Ok) => Stage::Migrating,
             (Stage::Importing, Told::AlreadyTheOwner) => Stage::Release,
             (Stage::Migrating, Told::Ok) => Stage::List,
+
+            // A list is only one batch. Keys that are left on the source at the handover would be lost.
             (Stage::List, Told::Keys(keys)) if keys.is_empty() => Stage::HandOver,
             (Stage::List, Told::Keys(keys)) => Stage::Send { keys, replace: false },
             (Stage::Send { keys, .. }, Told::Ok) => {
                 self.moved += keys.len();
                 Stage::List
             }
+
+            // The target takes the slot before the source gives it up, or each would redirect to the other. A
+            // source that has lost its last slot may already be a replica, which needs no release.
             (Stage::HandOver, Told::Ok) => Stage::Release,
             (Stage::Release, Told::Ok | Told::NotAMaster) if others > 0 => Stage::Announce(0),
             (Stage::Release, Told::Ok | Told::NotAMaster) => Stage::Done,
+
+            // Continuing after an error could lose keys, whereas an open slot still serves its clients.
             _ => return Progress::Stuck,
         };
+
         self.stage = next;
         if self.stage == Stage::Done { Progress::Done } else { Progress::GoOn }
         // </exercise>
