@@ -63,19 +63,70 @@ fn restore_long(trace: &mut Trace, each: usize, sent: [usize; 2]) {
 
 pub(super) fn pipelines(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("pipelines");
-    for nodes in [&[][..], &[2], &[0, 0, 0], &[0, 1, 2], &[0, 0, 1, 1], &[2, 0, 2, 1, 0, 2], &[9, 9, 0]] {
+
+    score::why(
+        trace,
+        "Only a node with commands gets a batch, and it holds their positions in the pipeline, ascending, \
+         so that `restore` can put the replies back.",
+    );
+    for nodes in [&[][..], &[2], &[0, 0, 0], &[0, 1, 2], &[0, 0, 1, 1]] {
         divide(trace, nodes);
     }
+
+    score::why(
+        trace,
+        "Each batch costs a round trip, so a node gets one batch with all its commands in pipeline order, \
+         even if they are not adjacent.",
+    );
+    divide(trace, &[2, 0, 2, 1, 0, 2]);
+    divide(trace, &[9, 9, 0]);
+
+    score::why(
+        trace,
+        "Reply `j` in `replies[i]` belongs at position `batches[i].commands[j]`, whatever the node's \
+         number; otherwise a caller gets another command's reply.",
+    );
     restore_replies(trace, &[(0, &[0, 1]), (1, &[2])], &[2, 1]);
     restore_replies(trace, &[(2, &[0, 2, 5]), (0, &[1, 4]), (1, &[3])], &[3, 2, 1]);
+
+    score::why(
+        trace,
+        "The result has one entry per command, not per reply: replies that arrived keep their positions and \
+         the rest are `None`, or later replies would shift.",
+    );
     restore_replies(trace, &[(2, &[0, 2, 5]), (0, &[1, 4]), (1, &[3])], &[1, 2, 0]);
     restore_replies(trace, &[(0, &[0])], &[0]);
+
+    score::why(trace, "An empty pipeline has no batches and no last position, so its result is empty.");
     restore_replies(trace, &[], &[]);
+
+    score::why(
+        trace,
+        "A node's index can be any `usize`, so a fixed table or a narrower type would mix the commands of \
+         different nodes.",
+    );
     divide(trace, &[999, 0, 256, 999]);
+
+    score::why(
+        trace,
+        "A node's commands stay in one batch and in pipeline order, or a `GET` could overtake its `SET`; an \
+         unstable sort by node breaks that in long pipelines.",
+    );
     divide_long(trace, &[2, 0, 1], 12);
     divide_long(trace, &[1, 0, 1], 600);
+
+    score::why(
+        trace,
+        "Each of these 300 nodes gets exactly one batch, because a second one would cost another round trip.",
+    );
     let many: Vec<usize> = (0..600).map(|command| command % 300).collect();
     trace.call("commands for nodes 0 to 299, twice", format!("{} batches", lab::batches(&many).len()));
+
+    score::why(
+        trace,
+        "However long the pipeline is, each reply that arrived goes to its command's position, and only the \
+         missing ones are `None`.",
+    );
     restore_long(trace, 600, [600, 600]);
     restore_long(trace, 600, [300, 600]);
     Ok(())

@@ -43,10 +43,22 @@ fn circle(trace: &mut Trace, servers: &[(&str, u32)], average: u32) {
 
 pub(super) fn circles(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("points");
+
+    score::why(
+        trace,
+        "Each MD5 digest of `name-0`, `name-1` and so on gives four points, in order; with any other text \
+         or order, this proxy would disagree with other clients.",
+    );
     points(trace, "10.0.0.1:6379", 4);
     points(trace, "10.0.0.1:6379", 8);
     points(trace, "cache", 160);
     points(trace, "cache", 0);
+
+    score::why(
+        trace,
+        "The name is hashed exactly as given, with its case, its port and its full length, or other clients \
+         would compute different points.",
+    );
     for name in [
         "Cache-1",
         "10.0.0.1:11211",
@@ -55,16 +67,51 @@ pub(super) fn circles(trace: &mut Trace) -> Result<(), Broken> {
     ] {
         points(trace, name, 4);
     }
+
+    score::why(
+        trace,
+        "A heavy server needs more than 256 digests, each with its own decimal number, or its points would \
+         repeat.",
+    );
     points(trace, "cache", 1200);
+
+    score::why(
+        trace,
+        "Each server gets `point_count(weight, all weights, average)` points with its index, and the whole \
+         ring is sorted by position, because `owner` searches it.",
+    );
     circle(trace, &[("cache", 1)], 8);
     circle(trace, &[("a", 1), ("b", 1), ("c", 1)], 160);
+
+    score::why(
+        trace,
+        "`point_count` divides the points by weight, given the weights of all servers; otherwise a larger \
+         server would get no more keys than a small one.",
+    );
     circle(trace, &[("a", 1), ("b", 2), ("c", 1)], 160);
+
+    score::why(
+        trace,
+        "A server for which `point_count` returns 0 gets no points but still has its index, or the points \
+         of later servers would name the wrong server.",
+    );
     circle(trace, &[("a", 1), ("b", 0), ("c", 1)], 160);
     circle(trace, &[("a", 0), ("b", 0)], 160);
     circle(trace, &[("a", 1), ("b", 1000)], 160);
-    // These two names have one point in common.
+
+    score::why(
+        trace,
+        "These two servers share a position; both points stay, the earlier server's first, or two clients \
+         could send one key to different servers.",
+    );
     circle(trace, &[("cache25", 1), ("cache501", 1)], 160);
     circle(trace, &[("cache501", 1), ("cache25", 1)], 160);
+
+    score::why(
+        trace,
+        "At a shared position the earlier server comes first, whatever the weights, or two clients could \
+         send one key to different servers.",
+    );
     circle(trace, &[("cache25", 2), ("cache501", 3)], 240);
     circle(trace, &[("cache25", 3), ("cache501", 2)], 240);
     Ok(())
@@ -98,19 +145,75 @@ fn show_owner(trace: &mut Trace, points: &[(u32, usize)], hash: u32) {
 pub(super) fn owners(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("owners");
     let circle = [(100, 0), (200, 1), (300, 2), (400, 1)];
-    for hash in [182, 220, 200, 201, 350, 99, 100, 0] {
+
+    score::why(
+        trace,
+        "A hash belongs to the server of the next point upwards, even if another is nearer; every client \
+         must use that rule to find the same keys.",
+    );
+    for hash in [182, 220] {
         show_owner(trace, &circle, hash);
     }
-    for hash in [400, 401, u32::MAX] {
+
+    score::why(
+        trace,
+        "A hash belongs to the first point at or after it, so a hash exactly on a point stays there; \
+         otherwise clients would disagree about that key.",
+    );
+    for hash in [200, 201, 350, 99, 100, 0, 400] {
         show_owner(trace, &circle, hash);
     }
+
+    score::why(
+        trace,
+        "The ring wraps around, so a hash after the last point belongs to the first point; otherwise those \
+         keys would have no server.",
+    );
+    for hash in [401, u32::MAX] {
+        show_owner(trace, &circle, hash);
+    }
+
+    score::why(
+        trace,
+        "A hash exactly on a point belongs to it, even at 0 or `u32::MAX`, where adding or subtracting 1 \
+         would overflow.",
+    );
     show_owner(trace, &[(0, 0), (u32::MAX, 1)], u32::MAX);
     show_owner(trace, &[(0, 0), (u32::MAX, 1)], 0);
+
+    score::why(
+        trace,
+        "The ring wraps around to its first point, and the result is that point's `server`, which need not \
+         be 0.",
+    );
     show_owner(trace, &[(7, 3)], 8);
+
+    score::why(
+        trace,
+        "Of several points at one position the first wins, so that all clients agree; `binary_search` may \
+         return any of them.",
+    );
     show_owner(trace, &[(7, 1), (7, 2)], 7);
+
+    score::why(
+        trace,
+        "The ring is empty when all servers are ejected, so the result is `None`; a panic would take the \
+         proxy down too.",
+    );
     show_owner(trace, &[], 8);
-    // As `f32`, these positions are equal.
+
+    score::why(
+        trace,
+        "Positions are compared as exact integers; as `f32`, these two would be equal and the key would go \
+         to the wrong server.",
+    );
     show_owner(trace, &[(u32::MAX - 2, 0), (u32::MAX - 1, 1)], u32::MAX - 1);
+
+    score::why(
+        trace,
+        "A real ring has hundreds of points, and the search must cover them all: the owner is the first at \
+         or after the hash, or else the very first.",
+    );
     let ring = Ring::of_points((1..=1000).map(|n| Point { at: 10 * n, server: n as usize }).collect());
     for hash in [0, 1601, 5000, 9991, 10_001] {
         let answer = ring.owner(hash).map_or("nobody".to_string(), |owner| format!("server {owner}"));
