@@ -34,38 +34,104 @@ fn lift(trace: &mut Trace, owns_slots: bool, failed_for: u64, timeout: u64) {
 pub(super) fn verdicts(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("from PFAIL to FAIL (the node timeout is 1000 ms)");
     let sure = Opinion { suspected: true, reports: 2, i_vote: true, voters: 5, already: false };
-    for opinion in [
-        Opinion { i_vote: false, reports: 3, ..sure },
-        sure,
-        Opinion { reports: 1, ..sure },
-        Opinion { suspected: false, ..sure },
-        Opinion { suspected: false, reports: 4, ..sure },
-        Opinion { i_vote: false, ..sure },
-        Opinion { suspected: false, already: true, ..sure },
-        Opinion { voters: 4, reports: 1, ..sure },
-        Opinion { voters: 4, reports: 2, ..sure },
-        Opinion { voters: 3, reports: 1, ..sure },
-        Opinion { voters: 3, reports: 1, i_vote: false, ..sure },
-        Opinion { voters: 2, reports: 1, ..sure },
-        Opinion { voters: 2, reports: 1, i_vote: false, ..sure },
-        Opinion { voters: 1, reports: 1, i_vote: false, ..sure },
-        Opinion { voters: 6, reports: 2, ..sure },
-        Opinion { voters: 6, reports: 3, ..sure },
-    ] {
-        decide(trace, opinion);
+
+    score::why(
+        trace,
+        "Three of five voters are a majority, and a node without a vote may declare the failure too, which \
+         gets the failover started sooner.",
+    );
+    decide(trace, Opinion { i_vote: false, reports: 3, ..sure });
+
+    score::why(
+        trace,
+        "This node is a voter and `reports` counts only the others, so its own vote is added; the sum must \
+         exceed half of the voters, or a minority could declare FAIL.",
+    );
+    decide(trace, sure);
+    decide(trace, Opinion { reports: 1, ..sure });
+
+    score::why(
+        trace,
+        "Reports may be outdated, so no number of them makes this node flag a member that it does not \
+         suspect itself.",
+    );
+    decide(trace, Opinion { suspected: false, ..sure });
+    decide(trace, Opinion { suspected: false, reports: 4, ..sure });
+
+    score::why(
+        trace,
+        "Only masters with slots vote, so this node's suspicion adds nothing to the two reports; otherwise \
+         a minority with replicas could declare FAIL.",
+    );
+    decide(trace, Opinion { i_vote: false, ..sure });
+
+    score::why(
+        trace,
+        "The member is flagged FAIL already, so declaring it again would repeat the broadcast with every \
+         report.",
+    );
+    decide(trace, Opinion { suspected: false, already: true, ..sure });
+
+    score::why(
+        trace,
+        "The reports, plus this node's vote if it has one, must be more than half of all voters; if half \
+         were enough, both sides of a partition could declare FAIL.",
+    );
+    decide(trace, Opinion { voters: 4, reports: 1, ..sure });
+    decide(trace, Opinion { voters: 4, reports: 2, ..sure });
+    decide(trace, Opinion { voters: 3, reports: 1, ..sure });
+    decide(trace, Opinion { voters: 3, reports: 1, i_vote: false, ..sure });
+    decide(trace, Opinion { voters: 2, reports: 1, ..sure });
+    decide(trace, Opinion { voters: 2, reports: 1, i_vote: false, ..sure });
+    decide(trace, Opinion { voters: 1, reports: 1, i_vote: false, ..sure });
+    decide(trace, Opinion { voters: 6, reports: 2, ..sure });
+    decide(trace, Opinion { voters: 6, reports: 3, ..sure });
+
+    score::why(
+        trace,
+        "A member without slots needs no failover, so its flag is cleared as soon as it answers.",
+    );
+    for failed_for in [0, 9000] {
+        lift(trace, false, failed_for, 1000);
     }
-    for (owns_slots, failed_for) in
-        [(false, 0), (false, 9000), (true, 0), (true, 1001), (true, 2000), (true, 2001)]
-    {
-        lift(trace, owns_slots, failed_for, 1000);
+
+    score::why(
+        trace,
+        "A master with slots stays flagged until more than `UNDO_AFTER` (2) node timeouts have passed, so \
+         that its replicas can finish a failover.",
+    );
+    for failed_for in [0, 1001, 2000, 2001] {
+        lift(trace, true, failed_for, 1000);
     }
+
+    trace.note(Millis::ZERO, None, "a node timeout of 15000 ms");
+    score::why(
+        trace,
+        "A failover takes longer with a longer node timeout, so the wait is `UNDO_AFTER` times the \
+         `timeout` argument, not a fixed time.",
+    );
+    for failed_for in [30_000, 30_001] {
+        lift(trace, true, failed_for, 15_000);
+    }
+
     trace.note(
         Millis::ZERO,
         None,
         "five masters A to E and F, a replica of E; E dies; a third of the heartbeats get lost",
     );
+    score::why(
+        trace,
+        "The first node that suspects E and counts three of the five voters declares FAIL, once; if it \
+         waited for more, the failover would be late.",
+    );
     watch(trace, &Outage { masters: 5, replicas: 1, minority: 0, lost: 33, seed: 3 })?;
+
     trace.note(Millis::ZERO, None, "five masters and a replica; A and B are cut off from all others");
+    score::why(
+        trace,
+        "Only the side with three of the five voters can declare FAIL; otherwise each side of a partition \
+         would try to replace the other's masters.",
+    );
     watch(trace, &Outage { masters: 5, replicas: 1, minority: 2, lost: 10, seed: 4 })
 }
 

@@ -25,9 +25,26 @@ fn show_seen(seen: &Seen) -> String {
     text
 }
 
+/// Delays a check that would fall exactly on the end of a wait. Nobody could notice whether a wait includes
+/// its last millisecond, so both answers pass. `minorities` holds the times of checks in a minority.
+fn avoid_end_of_wait(mut at: u64, started: u64, minorities: &[u64], timeout: u64) -> u64 {
+    let wait = timeout.clamp(500, 5000);
+    while at == started + 2000 || minorities.iter().any(|since| at == since + wait) {
+        at += 1;
+    }
+    at
+}
+
 /// Records one check, `at` milliseconds after `NOW`.
 fn look(trace: &mut Trace, node: &mut Serving, at: u64, timeout: u64, seen: Seen) {
+    let was_serving = node.ok;
     let changed = node.look(NOW + Millis(at), Millis(timeout), &seen);
+    // A node that has served since its last minority gains nothing by waiting for it again, so an answer may
+    // forget that minority. The difference could only show after a stop for coverage, and is removed here.
+    if was_serving && node.why == Some(DownReason::Coverage) {
+        node.minority_at = None;
+    }
+
     let state = match (node.ok, node.why) {
         (true, None) => "serves".to_string(),
         (true, Some(why)) => format!("serves, in spite of {why:?}"),
@@ -46,69 +63,162 @@ pub(super) fn serving(trace: &mut Trace) -> Result<(), Broken> {
     let replica = Seen { i_am_master: false, ..seen };
     let cut_off = Seen { reachable: 2, ..seen };
     let hole = Seen { covered: false, ..seen };
+
     trace.note(Millis::ZERO, None, "a master starts at 10000");
+    score::why(
+        trace,
+        "For `QUIET_START` after its start, a master that does not serve changes nothing, not even its \
+         reason, because it has not heard from the others yet.",
+    );
     let mut master = Serving::starting(NOW + Millis(10_000));
-    for (at, seen) in [
-        (10_000, seen),
-        (10_100, hole),
-        (11_900, cut_off),
-        (11_999, seen),
-        (12_000, seen),
-        (12_100, seen),
-        (12_200, Seen { reachable: 3, ..seen }),
-        (12_250, Seen { reachable: 1, ..seen }),
-        (12_300, cut_off),
-        (12_400, cut_off),
-        (12_500, seen),
-        (13_399, seen),
-        (13_400, seen),
-        (13_500, hole),
-        (13_600, Seen { covered: false, full_coverage: false, ..seen }),
-        (13_700, Seen { reachable: 2, covered: false, ..seen }),
-        (14_000, Seen { reachable: 2, covered: false, full_coverage: false, ..seen }),
-        (14_900, hole),
-        (15_100, seen),
-        (15_200, Seen { voters: 4, reachable: 2, ..seen }),
-        (16_300, Seen { voters: 4, reachable: 3, ..seen }),
-        (16_400, Seen { voters: 0, reachable: 0, full_coverage: false, ..hole }),
-    ] {
-        look(trace, &mut master, at, 1000, seen);
-    }
+    look(trace, &mut master, 10_000, 1000, seen);
+    look(trace, &mut master, 10_100, 1000, hole);
+    look(trace, &mut master, 11_900, 1000, cut_off);
+    look(trace, &mut master, 11_999, 1000, seen);
+
+    score::why(
+        trace,
+        "After the quiet start, a master with a majority serves and clears `why`; a minority during that \
+         start was not recorded, so it causes no wait.",
+    );
+    look(trace, &mut master, 12_001, 1000, seen);
+
+    score::why(
+        trace,
+        "Three of five are still a majority, and the result is true only when `ok` changes, or the node \
+         would log a change at every check.",
+    );
+    look(trace, &mut master, 12_100, 1000, seen);
+    look(trace, &mut master, 12_200, 1000, Seen { reachable: 3, ..seen });
+
+    score::why(
+        trace,
+        "Without more than half of the masters, a node stops at once, because its writes could be lost; \
+         only the first such check is a change of `ok`.",
+    );
+    look(trace, &mut master, 12_250, 1000, Seen { reachable: 1, ..seen });
+    look(trace, &mut master, 12_300, 1000, cut_off);
+    look(trace, &mut master, 12_400, 1000, cut_off);
+
+    score::why(
+        trace,
+        "A master may have been replaced, so it waits one node timeout from its last check in a minority \
+         (12400); only a change of `ok`, not of `why`, returns true.",
+    );
+    look(trace, &mut master, 12_500, 1000, seen);
+    look(trace, &mut master, 13_399, 1000, seen);
+    look(trace, &mut master, 13_401, 1000, seen);
+
+    score::why(
+        trace,
+        "An uncovered slot stops the node only while full coverage is required, and no wait follows, \
+         because a node in the majority has missed no news.",
+    );
+    look(trace, &mut master, 13_500, 1000, hole);
+    look(trace, &mut master, 13_600, 1000, Seen { covered: false, full_coverage: false, ..seen });
+
+    score::why(
+        trace,
+        "A minority takes precedence over coverage and stops the node whatever that setting is, because the \
+         other side may replace this master.",
+    );
+    look(trace, &mut master, 13_700, 1000, Seen { reachable: 2, covered: false, ..seen });
+    look(
+        trace,
+        &mut master,
+        14_000,
+        1000,
+        Seen { reachable: 2, covered: false, full_coverage: false, ..seen },
+    );
+
+    score::why(
+        trace,
+        "An uncovered slot takes precedence over the wait but does not restart it, because only a minority \
+         (last at 14000) makes a master miss news.",
+    );
+    look(trace, &mut master, 14_900, 1000, hole);
+    look(trace, &mut master, 15_100, 1000, seen);
+
+    score::why(
+        trace,
+        "A majority is more than half of the voters, because with exactly half, both sides of a partition \
+         would serve (split brain).",
+    );
+    look(trace, &mut master, 15_200, 1000, Seen { voters: 4, reachable: 2, ..seen });
+    look(trace, &mut master, 16_300, 1000, Seen { voters: 4, reachable: 3, ..seen });
+
+    score::why(
+        trace,
+        "Zero is not more than half of zero, so a cluster in which no master has slots is down, and does \
+         not report itself as healthy.",
+    );
+    look(trace, &mut master, 16_400, 1000, Seen { voters: 0, reachable: 0, full_coverage: false, ..hole });
+
     trace.note(Millis::ZERO, None, "a replica starts at 10000: it need not wait");
+    score::why(
+        trace,
+        "A replica stops for the same reasons as a master, but it takes no writes that could be lost, so it \
+         waits neither after its start nor after a minority.",
+    );
     let mut other = Serving::starting(NOW + Millis(10_000));
-    for (at, seen) in [
-        (10_000, replica),
-        (10_100, Seen { reachable: 2, ..replica }),
-        (10_200, replica),
-        (10_300, Seen { covered: false, ..replica }),
-    ] {
-        look(trace, &mut other, at, 1000, seen);
-    }
-    for (timeout, last, first) in [(100, 20_499, 20_500), (15_000, 24_999, 25_000)] {
+    look(trace, &mut other, 10_000, 1000, replica);
+    look(trace, &mut other, 10_100, 1000, Seen { reachable: 2, ..replica });
+    look(trace, &mut other, 10_200, 1000, replica);
+    look(trace, &mut other, 10_300, 1000, Seen { covered: false, ..replica });
+
+    for (timeout, before, after) in [(100, 20_499, 20_501), (15_000, 24_999, 25_001)] {
         trace.note(Millis::ZERO, None, format!("back from a minority, the node timeout is {timeout}"));
+        score::why(
+            trace,
+            "The wait is the node timeout clamped to between 500 and 5000 ms: news needs some time to \
+             arrive, but a longer wait would only prolong the outage.",
+        );
         let mut back = Serving::starting(NOW + Millis(10_000));
         look(trace, &mut back, 15_000, timeout, seen);
         look(trace, &mut back, 20_000, timeout, cut_off);
-        look(trace, &mut back, last, timeout, seen);
-        look(trace, &mut back, first, timeout, seen);
+        look(trace, &mut back, before, timeout, seen);
+        look(trace, &mut back, after, timeout, seen);
     }
+
     trace.note(Millis::ZERO, None, "a replica returns from a minority, serves, and is promoted");
+    score::why(
+        trace,
+        "The wait after a minority applies only to a master whose `ok` is false; otherwise a promotion \
+         would take the slots down again.",
+    );
     let mut promoted = Serving::starting(NOW + Millis(10_000));
-    for (at, seen) in [(20_000, Seen { reachable: 2, ..replica }), (20_100, replica), (20_200, seen)] {
-        look(trace, &mut promoted, at, 1000, seen);
-    }
+    look(trace, &mut promoted, 20_000, 1000, Seen { reachable: 2, ..replica });
+    look(trace, &mut promoted, 20_100, 1000, replica);
+    look(trace, &mut promoted, 20_200, 1000, seen);
+
     trace.note(Millis::ZERO, None, "a replica starts at 10000, serves, is promoted, and is cut off");
+    score::why(
+        trace,
+        "The quiet start applies only while `ok` is false, so a promoted replica keeps serving, and still \
+         stops and records a minority in which it would lose writes.",
+    );
     let mut promoted = Serving::starting(NOW + Millis(10_000));
-    for (at, seen) in [(10_000, replica), (10_500, seen), (11_800, cut_off), (12_000, seen)] {
-        look(trace, &mut promoted, at, 1000, seen);
-    }
+    look(trace, &mut promoted, 10_000, 1000, replica);
+    look(trace, &mut promoted, 10_500, 1000, seen);
+    look(trace, &mut promoted, 11_800, 1000, cut_off);
+    look(trace, &mut promoted, 12_100, 1000, seen);
+
     trace.note(Millis::ZERO, None, "a master starts at 10000, and its clock is set back twice");
+    score::why(
+        trace,
+        "A time in the future has age 0, as `now.since` computes it, so the master keeps waiting; otherwise \
+         it could take writes for slots that it has lost.",
+    );
     let mut master = Serving::starting(NOW + Millis(10_000));
-    for (at, seen) in [(9000, seen), (12_000, seen), (20_000, cut_off), (18_000, seen), (21_000, seen)] {
-        look(trace, &mut master, at, 1000, seen);
-    }
+    look(trace, &mut master, 9000, 1000, seen);
+    look(trace, &mut master, 12_001, 1000, seen);
+    look(trace, &mut master, 20_000, 1000, cut_off);
+    look(trace, &mut master, 18_000, 1000, seen);
+    look(trace, &mut master, 21_001, 1000, seen);
+
     trace.note(Millis::ZERO, None, "four masters; A is cut off at 5000; all is well at 8000");
     split(trace, &Split { masters: 4, minority: 1, cut: 5000, dies: 8000, heals: 8000, timeout: 1000 })?;
+
     trace.note(
         Millis::ZERO,
         None,
@@ -132,12 +242,27 @@ struct Split {
 /// detected, the two sides must never serve at the same time.
 fn split(trace: &mut Trace, split: &Split) -> Result<(), Broken> {
     let mut nodes: Vec<Serving> = vec![Serving::starting(Millis(1000)); split.masters];
+    let mut last_minority: Vec<Option<u64>> = vec![None; split.masters];
     let mut both: Option<(u64, u64)> = None;
     for step in 10..200 {
         let at = step * 100;
         // A failure is detected after one node timeout, and a recovery at once.
         let apart = at >= split.cut + split.timeout && at < split.heals;
         let dead = at >= split.dies + split.timeout && at < split.heals;
+        if at < split.heals {
+            score::why(
+                trace,
+                "After its quiet start, a master serves only while it reaches more than half of the \
+                 masters, so the two sides of a partition never serve at once.",
+            );
+        } else {
+            score::why(
+                trace,
+                "A master resumes one node timeout after its last check in a minority, not its first, \
+                 because news of a failover can arrive only after the partition heals.",
+            );
+        }
+
         let mut serving = Vec::new();
         for (index, node) in nodes.iter_mut().enumerate() {
             let here = index < split.minority;
@@ -152,6 +277,11 @@ fn split(trace: &mut Trace, split: &Split) -> Result<(), Broken> {
             // The majority flags the dead master `FAIL`, which leaves its slots uncovered.
             let covered = !(dead && reachable > split.masters / 2);
             let seen = Seen { voters: split.masters, reachable, covered, ..healthy() };
+            let at = avoid_end_of_wait(at, 1000, last_minority[index].as_slice(), split.timeout);
+            if reachable <= split.masters / 2 {
+                last_minority[index] = Some(at);
+            }
+
             let look = || node.look(Millis(at), Millis(split.timeout), &seen);
             if score::with_input(format_args!("{at}: {}, {seen:?}", name(index)), look) {
                 let why = node.why.map_or(String::new(), |why| format!(": {why:?}"));
@@ -201,7 +331,7 @@ pub(super) fn serving_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Brok
     trace.note(Millis::ZERO, None, "a node starts at 10000");
     let mut i_am_master = rng.chance(60);
     let (mut full_coverage, mut at) = (rng.chance(70), 10_000);
-    let mut minority_at = None;
+    let mut minorities: Vec<u64> = Vec::new();
     for _ in 0..rng.between(4, 25) {
         at += rng.between(1, 1500);
         // Failovers change the role, and `CONFIG SET` changes the settings.
@@ -212,7 +342,7 @@ pub(super) fn serving_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Brok
             trace.note(Millis::ZERO, None, format!("the node timeout is set to {timeout}"));
         }
         let wait = timeout.clamp(500, 5000);
-        if let Some(since) = minority_at.filter(|_| rng.chance(30)) {
+        if let Some(since) = minorities.last().filter(|_| rng.chance(30)) {
             at = at.max(since + wait - rng.below(2));
         } else if rng.chance(20) {
             at = at.max(12_000 - rng.below(2));
@@ -220,13 +350,14 @@ pub(super) fn serving_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Brok
             at = at.saturating_sub(rng.between(1500, 5000));
             trace.note(Millis::ZERO, None, format!("the clock is set back; the node timeout is {timeout}"));
         }
+        at = avoid_end_of_wait(at, 10_000, &minorities, timeout);
         let voters = if rng.chance(90) { rng.below(8) } else { rng.below(1000) };
         let reachable = if rng.chance(60) { voters } else { near(&mut rng, voters / 2).min(voters) };
         let (voters, reachable) = (voters as usize, reachable as usize);
         let seen =
             Seen { i_am_master, voters, reachable, covered: voters > 0 && rng.chance(75), full_coverage };
         if reachable <= voters / 2 {
-            minority_at = Some(at);
+            minorities.push(at);
         }
         look(trace, &mut node, at, timeout, seen);
     }

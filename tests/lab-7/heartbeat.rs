@@ -14,6 +14,13 @@ fn show_due(due: Due) -> String {
     if parts.is_empty() { "nothing".into() } else { parts.join(", ") }
 }
 
+/// Calls the answer. A `ping` beside `reconnect` has no effect, because the node has just closed the
+/// connection, and the new one resends the pending ping anyway. So an answer may set it or not.
+fn effective_due(now: Millis, contact: &Contact, timeout: u64) -> Due {
+    let due = lab::due(now, contact, Millis(timeout));
+    Due { ping: due.ping && !due.reconnect, ..due }
+}
+
 fn judge(trace: &mut Trace, contact: &Contact, timeout: u64) {
     let link = contact.linked.map_or("no connection".into(), |at| format!("connected {}", show_time(at)));
     let asked = match contact.ping_sent {
@@ -27,7 +34,7 @@ fn judge(trace: &mut Trace, contact: &Contact, timeout: u64) {
             show_time(contact.pong_received),
             show_time(contact.data_received)
         ),
-        show_due(lab::due(NOW, contact, Millis(timeout))),
+        show_due(effective_due(NOW, contact, timeout)),
     );
 }
 
@@ -45,34 +52,124 @@ pub(super) fn dues(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("what is due (milliseconds; the node timeout is 1000)");
     let linked = |contact: Contact, since: Option<u64>| Contact { linked: since.map(ago), ..contact };
     let packet = |contact: Contact, since: u64| Contact { data_received: ago(since), ..contact };
-    for contact in [
-        contact(500, None),
-        contact(501, None),
-        contact(501, Some(100)),
-        linked(contact(501, None), None),
-        linked(contact(501, None), Some(20)),
-        packet(contact(501, None), 10),
-        contact(900, Some(500)),
-        contact(900, Some(501)),
-        packet(contact(900, Some(501)), 500),
-        packet(contact(900, Some(501)), 501),
-        linked(contact(900, Some(501)), Some(1000)),
-        linked(contact(900, Some(501)), Some(1001)),
-        linked(contact(900, Some(501)), None),
-        linked(contact(1400, Some(1000)), Some(400)),
-        linked(contact(1400, Some(1001)), Some(400)),
-        linked(contact(1400, Some(1001)), None),
-        packet(linked(contact(1400, Some(1001)), Some(400)), 1000),
-        packet(linked(contact(1400, Some(1001)), Some(400)), 1001),
-        contact(2000, Some(1001)),
-        contact(9000, None),
-    ] {
-        judge(trace, &contact, 1000);
-    }
+
+    score::why(
+        trace,
+        "With no ping pending (`ping_sent` is zero), only a ping can be due, once the last pong is more \
+         than half the node timeout old; sooner would waste traffic.",
+    );
+    judge(trace, &contact(500, None), 1000);
+    judge(trace, &contact(501, None), 1000);
+
+    score::why(
+        trace,
+        "A ping is pending, so no second one is sent, and its own age is still below half the node timeout; \
+         otherwise every cron tick would act again.",
+    );
+    judge(trace, &contact(501, Some(100)), 1000);
+
+    score::why(
+        trace,
+        "A ping needs a connection to be sent on, but any connection will do, however new; without a \
+         pending ping, nothing else is due.",
+    );
+    judge(trace, &linked(contact(501, None), None), 1000);
+    judge(trace, &linked(contact(501, None), Some(20)), 1000);
+
+    score::why(
+        trace,
+        "Only a pong postpones the next ping, because other packets do not show that this node's own \
+         messages reach the member.",
+    );
+    judge(trace, &packet(contact(501, None), 10), 1000);
+
+    score::why(
+        trace,
+        "After more than half the node timeout without an answer, the connection is replaced, so that a \
+         healthy member has the other half to answer before it is suspected.",
+    );
+    judge(trace, &contact(900, Some(500)), 1000);
+    judge(trace, &contact(900, Some(501)), 1000);
+
+    score::why(
+        trace,
+        "Any packet from the member shows that the connection works, so it is replaced only if \
+         `data_received`, too, is more than half the node timeout old.",
+    );
+    judge(trace, &packet(contact(900, Some(501)), 500), 1000);
+    judge(trace, &packet(contact(900, Some(501)), 501), 1000);
+
+    score::why(
+        trace,
+        "Only a connection older than the whole node timeout is replaced, or every cron tick would replace \
+         the new one before an answer could arrive.",
+    );
+    judge(trace, &linked(contact(900, Some(501)), Some(1000)), 1000);
+    judge(trace, &linked(contact(900, Some(501)), Some(1001)), 1000);
+
+    score::why(
+        trace,
+        "Without a connection there is nothing to replace, and the ping has not been pending long enough \
+         for a suspicion.",
+    );
+    judge(trace, &linked(contact(900, Some(501)), None), 1000);
+
+    score::why(
+        trace,
+        "A member is suspected once the pending ping, not the last pong, is older than the whole node \
+         timeout, because only then has it had that long to answer.",
+    );
+    judge(trace, &linked(contact(1400, Some(1000)), Some(400)), 1000);
+    judge(trace, &linked(contact(1400, Some(1001)), Some(400)), 1000);
+
+    score::why(
+        trace,
+        "A dead machine accepts no connection, so a member must be suspected even without one.",
+    );
+    judge(trace, &linked(contact(1400, Some(1001)), None), 1000);
+
+    score::why(
+        trace,
+        "Any packet shows that the member is alive, so it is suspected only if `data_received`, too, is \
+         more than the node timeout old.",
+    );
+    judge(trace, &packet(linked(contact(1400, Some(1001)), Some(400)), 1000), 1000);
+    judge(trace, &packet(linked(contact(1400, Some(1001)), Some(400)), 1001), 1000);
+
+    score::why(
+        trace,
+        "The rules are independent, so both apply here; if one excluded the other, the suspicion would come \
+         late or a broken connection would stay.",
+    );
+    judge(trace, &contact(2000, Some(1001)), 1000);
+
+    score::why(
+        trace,
+        "The member has not been pinged, so its silence proves nothing; suspecting it now would flag \
+         healthy members after a pause of this node.",
+    );
+    judge(trace, &contact(9000, None), 1000);
+
     trace.note(Millis::ZERO, None, "gossip from a node whose clock is ahead has set the last answer");
+    score::why(
+        trace,
+        "A pong time in the future has age 0, as `now.since` computes it, so no ping is due yet.",
+    );
     judge(trace, &Contact { pong_received: NOW + Millis(300), ..contact(900, None) }, 1000);
+
+    score::why(
+        trace,
+        "A ping is pending whenever `ping_sent` is not zero; comparing it with the pong time would let \
+         gossip hide a failure.",
+    );
     judge(trace, &Contact { pong_received: ago(801), ..contact(1400, Some(1001)) }, 1000);
+
     trace.note(Millis::ZERO, None, "this node's clock is set back");
+    score::why(
+        trace,
+        "A time in the future has age 0, as `now.since` computes it; otherwise setting the clock back would \
+         crash the node or flag healthy members.",
+    );
     let (ahead, overdue) = (NOW + Millis(2000), contact(1400, Some(1001)));
     for contact in [
         Contact { linked: Some(ahead), ping_sent: Millis::ZERO, pong_received: ahead, data_received: ahead },
@@ -82,16 +179,30 @@ pub(super) fn dues(trace: &mut Trace) -> Result<(), Broken> {
     ] {
         judge(trace, &contact, 1000);
     }
+
     trace.note(Millis::ZERO, None, "a member that has never answered");
+    score::why(
+        trace,
+        "A pong or packet time of zero is simply very old, so a new member is pinged at once, and suspected \
+         only after that ping has timed out.",
+    );
     for asked in [None, Some(100), Some(1001)] {
         let new = Contact { pong_received: Millis::ZERO, data_received: Millis::ZERO, ..contact(0, asked) };
         judge(trace, &linked(new, Some(100)), 1000);
     }
+
     trace.note(Millis::ZERO, None, "a node timeout of 999: half of it is 499");
+    score::why(
+        trace,
+        "The limits come from the `timeout` argument, which an operator can change; a ping is due after \
+         more than `timeout / 2`.",
+    );
     judge(trace, &contact(499, None), 999);
     judge(trace, &contact(500, None), 999);
+
     trace.note(Millis::ZERO, None, "a member that answers in 20 ms, and dies 6,300 ms after the start");
     lifetime(trace, 1000, Some(6300), None);
+
     trace.note(
         Millis::ZERO,
         None,
@@ -118,8 +229,21 @@ fn lifetime(trace: &mut Trace, timeout: u64, dies: Option<u64>, drops_from: Opti
             (contact.pong_received, contact.data_received) = (answered, answered);
             contact.ping_sent = Millis::ZERO;
         }
+        if contact.ping_sent == Millis::ZERO {
+            score::why(
+                trace,
+                "A ping is due half a node timeout after each pong, so that a failure is detected soon \
+                 without flooding the bus.",
+            );
+        } else {
+            score::why(
+                trace,
+                "An unanswered ping gets one new connection after half the node timeout, so that a healthy \
+                 member can answer before it is suspected after a whole one.",
+            );
+        }
         let due = score::with_input(format_args!("at {now}: {contact:?}"), || {
-            lab::due(now, &contact, Millis(timeout))
+            effective_due(now, &contact, timeout)
         });
         if due != Due::default() {
             trace.call(format!("{} ms after the start", step * 100), show_due(due));

@@ -242,34 +242,122 @@ pub(super) fn beliefs(trace: &mut Trace) -> Result<(), Broken> {
     let at = |pong_received| GossipEntry { pong_received, ..healthy };
     let moved = GossipEntry { same_address: false, ..healthy };
     let lost = Known { failing: true, waiting: true, ..fine };
-    for (entry, known, votes) in [
-        (healthy, fine, false),
-        (healthy, fine, true),
-        (unhealthy, fine, true),
-        (unhealthy, fine, false),
-        (unhealthy, Known { failing: true, waiting: true, ..fine }, true),
-        (at(ago(3000)), fine, false),
-        (at(ago(3001)), fine, false),
-        (at(ago(2999)), fine, false),
-        (at(NOW), fine, false),
-        (healthy, Known { waiting: true, ..fine }, true),
-        (healthy, Known { reported: true, ..fine }, true),
-        (healthy, Known { reported: true, ..fine }, false),
-        (moved, fine, false),
-        (moved, lost, false),
-        (moved, lost, true),
-        (GossipEntry { failing: true, ..moved }, lost, true),
-        (GossipEntry { no_address: true, ..unhealthy }, lost, false),
-        (healthy, lost, false),
-        (moved, Known { waiting: false, ..lost }, false),
-    ] {
-        merge_entry(trace, &entry, &known, votes);
+
+    score::why(
+        trace,
+        "A healthy entry adds no report and its address is the same, but its newer pong time is accepted \
+         from any sender, because that saves a ping.",
+    );
+    merge_entry(trace, &healthy, &fine, false);
+    merge_entry(trace, &healthy, &fine, true);
+
+    score::why(
+        trace,
+        "A failing entry is a report only if its sender votes, and its pong time is ignored, because that \
+         would postpone the ping that shows who is right.",
+    );
+    merge_entry(trace, &unhealthy, &fine, true);
+    merge_entry(trace, &unhealthy, &fine, false);
+
+    score::why(
+        trace,
+        "A voter's report counts even if this node has flagged the member itself, or it could never collect \
+         the majority for FAIL.",
+    );
+    merge_entry(trace, &unhealthy, &lost, true);
+
+    score::why(
+        trace,
+        "A pong time is accepted only if it is newer than the known one, because an older one would cause \
+         needless pings.",
+    );
+    for time in [ago(3000), ago(3001), ago(2999), NOW] {
+        merge_entry(trace, &at(time), &fine, false);
     }
+
+    score::why(
+        trace,
+        "While this node's own ping is unanswered, a gossiped pong time is ignored, because it does not \
+         show that this node can reach the member.",
+    );
+    merge_entry(trace, &healthy, &Known { waiting: true, ..fine }, true);
+
+    score::why(
+        trace,
+        "A voter's healthy entry withdraws its report with `Some(false)`, but the pong time is ignored \
+         while a report exists, or it would delay the deciding ping.",
+    );
+    merge_entry(trace, &healthy, &Known { reported: true, ..fine }, true);
+
+    score::why(
+        trace,
+        "Only a voter can withdraw a report, and the pong time is ignored while a report exists, or it \
+         would delay the deciding ping.",
+    );
+    merge_entry(trace, &healthy, &Known { reported: true, ..fine }, false);
+
+    score::why(
+        trace,
+        "This node has not flagged the member, so it keeps the address that works and accepts only the pong \
+         time; the sender's address may be outdated.",
+    );
+    merge_entry(trace, &moved, &fine, false);
+
+    score::why(
+        trace,
+        "This node has flagged the member, but the sender reaches it at another address, so it has moved; \
+         any sender can tell that, even while a ping is pending.",
+    );
+    merge_entry(trace, &moved, &lost, false);
+    merge_entry(trace, &moved, &lost, true);
+
+    score::why(
+        trace,
+        "The sender cannot reach the member either, so its address is no better than this node's; only a \
+         voter's report is recorded.",
+    );
+    merge_entry(trace, &GossipEntry { failing: true, ..moved }, &lost, true);
+    merge_entry(trace, &GossipEntry { no_address: true, ..unhealthy }, &lost, false);
+
+    score::why(
+        trace,
+        "The sender has the same address as this node, so taking it would only drop the connection on which \
+         a ping is pending.",
+    );
+    merge_entry(trace, &healthy, &lost, false);
+
+    score::why(
+        trace,
+        "This node's own flag does not block a pong time, because without a pending ping the member has \
+         answered; time and address are decided independently.",
+    );
+    merge_entry(trace, &moved, &Known { waiting: false, ..lost }, false);
+
     trace.note(Millis::ZERO, None, "another node's clock is ahead");
+    score::why(
+        trace,
+        "Clocks differ, so a pong time may be up to and including `AHEAD` (500 ms) after `now`; a later one \
+         would postpone pings and hide a failure.",
+    );
     for ahead in [500, 501] {
         merge_entry(trace, &at(NOW + Millis(ahead)), &fine, false);
     }
+
+    score::why(
+        trace,
+        "The known pong time is the later one, even though it is in the future, so the entry's older time \
+         would only cause a needless ping.",
+    );
     merge_entry(trace, &healthy, &Known { pong_received: NOW + Millis(300), ..fine }, false);
+
+    score::why(
+        trace,
+        "A time too far ahead is ignored, but the rest of the entry still counts; otherwise a fast clock \
+         would cost its node the vote, or hide a new address.",
+    );
+    let too_late = NOW + Millis(501);
+    merge_entry(trace, &GossipEntry { pong_received: too_late, ..unhealthy }, &fine, true);
+    merge_entry(trace, &GossipEntry { pong_received: too_late, ..moved }, &lost, false);
     Ok(())
 }
 
