@@ -103,11 +103,70 @@ fn start_without_slot(trace: &mut Trace, to: Endpoint) -> InFlightRequest {
     InFlightRequest { slot: None, to, asking: false, again: 0 }
 }
 
+/// The reason for the reference's reaction to `answer`.
+fn reason(request: &InFlightRequest, answer: &Answer) -> &'static str {
+    match answer {
+        Answer::Reply => {
+            "A reply is final, even on the last attempt, and says nothing about other slots, so it changes \
+             neither the table nor `stale`."
+        }
+        Answer::Moved(..) if request.slot.is_none() => {
+            "MOVED names its slot, so that entry is corrected even if the request has no slot; otherwise \
+             the next command would be redirected again."
+        }
+        Answer::Moved(..) if request.asking => {
+            "MOVED corrects the slot and marks the table stale, and the retry goes to that node without \
+             ASKING, which was meant only for the node that ASK named."
+        }
+        Answer::Moved(..) => {
+            "MOVED names the new owner, so the client stores it for that slot and retries there at once; \
+             the table is stale, because slots rarely move alone."
+        }
+        Answer::Ask(..) => {
+            "ASK redirects one command, at once and with ASKING, or the target would send it back; the \
+             source still owns the slot, so the table is unchanged and not stale."
+        }
+        Answer::TryAgain => {
+            "The keys need time to move, so the client pauses and repeats the same request; it keeps \
+             ASKING, or the target would answer MOVED, and leaves `stale` alone."
+        }
+        Answer::Down => {
+            "CLUSTERDOWN often ends with a failover, so the client marks the table stale, pauses, and \
+             retries the same node without ASKING, as the migration may be over."
+        }
+        Answer::Broken => {
+            "The node may be dead, so the client marks the table stale, pauses, and tries the next node in \
+             `places` (else the first) without ASKING; that node can redirect it."
+        }
+    }
+}
+
+/// Sends one command for slot `number`, and gives it these answers in turn.
+fn command(trace: &mut Trace, cache: &mut Cache, number: u16, answers: &[Answer]) -> Result<(), Broken> {
+    if answers.contains(&Answer::Broken) {
+        trace.note(Millis::ZERO, None, format!("the client knows {}", show_nodes(&cache.places)));
+    }
+    let mut request = start_request(trace, cache, number)?;
+    for one in answers {
+        score::why(trace, reason(&request, one));
+        answer(trace, cache, number, &mut request, one);
+    }
+    Ok(())
+}
+
+/// A client that has just loaded its table.
+fn fresh_cache() -> Cache {
+    let mut cache = Cache::new([endpoint(7000)]);
+    cache.learn(&three());
+    cache
+}
+
 pub(super) fn requests(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("a smart client");
     let at = endpoint;
     let s = slot(9252);
-    let runs: Vec<(u16, Vec<Answer>)> = vec![
+    let mut cache = fresh_cache();
+    for (number, answers) in [
         (9252, vec![Answer::Reply]),
         (9252, vec![Answer::Ask(s, at(7002)), Answer::Reply]),
         (9252, vec![Answer::Ask(s, at(7002)), Answer::TryAgain, Answer::Reply]),
@@ -116,14 +175,8 @@ pub(super) fn requests(trace: &mut Trace) -> Result<(), Broken> {
         (9252, vec![Answer::Moved(s, at(7002)), Answer::Reply]),
         (9252, vec![Answer::Reply]),
         (9253, vec![Answer::Reply]),
-    ];
-    let mut cache = Cache::new([at(7000)]);
-    cache.learn(&three());
-    for (number, answers) in runs {
-        let mut request = start_request(trace, &cache, number)?;
-        for one in &answers {
-            answer(trace, &mut cache, number, &mut request, one);
-        }
+    ] {
+        command(trace, &mut cache, number, &answers)?;
     }
     for (number, answers) in [
         (100, vec![Answer::Down, Answer::Reply]),
@@ -132,21 +185,37 @@ pub(super) fn requests(trace: &mut Trace) -> Result<(), Broken> {
         (9252, vec![Answer::Ask(s, at(7009)), Answer::Broken, Answer::Reply]),
         (9252, vec![Answer::Ask(s, at(7000)), Answer::Down, Answer::Reply]),
     ] {
-        let mut cache = Cache::new([at(7000)]);
-        cache.learn(&three());
-        let mut request = start_request(trace, &cache, number)?;
-        for one in &answers {
-            answer(trace, &mut cache, number, &mut request, one);
-        }
+        command(trace, &mut fresh_cache(), number, &answers)?;
     }
+
     let mut request = start_without_slot(trace, at(7000));
-    answer(trace, &mut Cache::new([at(7000)]), 9252, &mut request, &Answer::Moved(s, at(7001)));
+    let moved = Answer::Moved(s, at(7001));
+    score::why(trace, reason(&request, &moved));
+    answer(trace, &mut Cache::new([at(7000)]), 9252, &mut request, &moved);
+
+    redirection_loop(trace)?;
+    last_attempts(trace)
+}
+
+fn redirection_loop(trace: &mut Trace) -> Result<(), Broken> {
     trace.note(Millis::ZERO, None, "two nodes that each consider the other one the owner");
-    let mut cache = Cache::new([at(7000)]);
+    let mut cache = Cache::new([endpoint(7000)]);
     let mut request = start_request(trace, &cache, 9252)?;
-    for turn in 0..MAX_ATTEMPTS + 2 {
-        let to = at(if turn % 2 == 0 { 7001 } else { 7000 });
-        if answer(trace, &mut cache, 9252, &mut request, &Answer::Moved(s, to)) == Next::GiveUp {
+    for retries in 0..MAX_ATTEMPTS + 2 {
+        let moved = Answer::Moved(slot(9252), endpoint(if retries % 2 == 0 { 7001 } else { 7000 }));
+        if retries + 1 >= MAX_ATTEMPTS {
+            trace.note(Millis::ZERO, None, format!("the command has been retried {retries} times"));
+        }
+        if retries < 2 {
+            score::why(trace, reason(&request, &moved));
+        } else {
+            score::why(
+                trace,
+                "Each retry adds 1 to `again`, and the client gives up only if that count was already \
+                 `MAX_ATTEMPTS` (16); without a limit, this loop would never end.",
+            );
+        }
+        if answer(trace, &mut cache, 9252, &mut request, &moved) == Next::GiveUp {
             return Ok(());
         }
     }
@@ -154,6 +223,31 @@ pub(super) fn requests(trace: &mut Trace) -> Result<(), Broken> {
         "A command is sent again at most 16 times.",
         format!("it was sent again {} times, and the client did not give up", MAX_ATTEMPTS + 2),
     ))
+}
+
+/// Uses up a command's retries with each kind of failure, and records only the answer to its last attempt.
+fn last_attempts(trace: &mut Trace) -> Result<(), Broken> {
+    let failures = [Answer::Ask(slot(9252), endpoint(7002)), Answer::TryAgain, Answer::Down, Answer::Broken];
+    let cases =
+        failures.iter().map(|failure| (failure, failure)).chain([(&Answer::TryAgain, &Answer::Reply)]);
+    for (failure, last) in cases {
+        let heading =
+            format!("a command has been retried {MAX_ATTEMPTS} times, each after: {}", show_answer(failure));
+        trace.note(Millis::ZERO, None, heading);
+        score::why(
+            trace,
+            "Retries of every kind count in `again`, or a lasting fault would block the caller forever; but \
+             a reply to the last attempt is still a success.",
+        );
+        let mut cache = fresh_cache();
+        let mut unrecorded = Trace::default();
+        let mut request = start_request(&mut unrecorded, &cache, 9252)?;
+        for _ in 0..MAX_ATTEMPTS {
+            answer(&mut unrecorded, &mut cache, 9252, &mut request, failure);
+        }
+        answer(trace, &mut cache, 9252, &mut request, last);
+    }
+    Ok(())
 }
 
 /// One of six nodes. Some share a host, and some share a port.

@@ -151,24 +151,61 @@ pub(super) fn at_rest(trace: &mut Trace) -> Result<(), Broken> {
     let replica = View { my_master: Some('B'), ..theirs };
     let other = View { my_master: Some('C'), ..theirs };
     let open = |asked: Asked| Asked { read_only: true, ..asked };
-    for (asked, view) in [
-        (read(), mine),
-        (write(), mine),
-        (read(), theirs),
-        (write(), theirs),
-        (read(), replica),
-        (open(read()), replica),
-        (open(write()), replica),
-        (write(), replica),
-        (open(read()), other),
-        (open(read()), theirs),
-        (open(write()), mine),
-        (Asked { asking: true, ..read() }, theirs),
-        (write(), View { moving: Moving { to: Some('B'), from: None }, ..mine }),
-        (read(), View { moving: Moving { to: None, from: Some('B') }, ..theirs }),
-    ] {
-        rest(trace, &asked, &view);
-    }
+
+    score::why(
+        trace,
+        "The owner serves reads and writes, and any other master answers MOVED with the owner, because only \
+         the owner has the slot's keys.",
+    );
+    rest(trace, &read(), &mine);
+    rest(trace, &write(), &mine);
+    rest(trace, &read(), &theirs);
+    rest(trace, &write(), &theirs);
+
+    score::why(
+        trace,
+        "A replica may lag behind its master, so it serves a read of the master's slot only if the client \
+         has accepted that with READONLY.",
+    );
+    rest(trace, &read(), &replica);
+    rest(trace, &open(read()), &replica);
+
+    score::why(
+        trace,
+        "A replica redirects every write, even after READONLY, because a write there would never reach the \
+         master.",
+    );
+    rest(trace, &open(write()), &replica);
+    rest(trace, &write(), &replica);
+
+    score::why(
+        trace,
+        "READONLY helps only if `my_master` is the slot's owner, because no other node has a copy of the \
+         keys; MOVED always names the owner.",
+    );
+    rest(trace, &open(read()), &other);
+    rest(trace, &open(read()), &theirs);
+
+    score::why(
+        trace,
+        "READONLY only permits reads from replicas and forbids nothing, so the owner still serves a write.",
+    );
+    rest(trace, &open(write()), &mine);
+
+    score::why(
+        trace,
+        "ASKING counts only for a slot that is being imported; this node has none of the keys, so it would \
+         wrongly report them missing.",
+    );
+    rest(trace, &Asked { asking: true, ..read() }, &theirs);
+
+    score::why(
+        trace,
+        "`on_the_move` has already dealt with the migration flags, so only ownership counts here: the \
+         source still has the keys, and the target may not.",
+    );
+    rest(trace, &write(), &View { moving: Moving { to: Some('B'), from: None }, ..mine });
+    rest(trace, &read(), &View { moving: Moving { to: None, from: Some('B') }, ..theirs });
     Ok(())
 }
 
@@ -214,31 +251,108 @@ pub(super) fn moving_slots(trace: &mut Trace) -> Result<(), Broken> {
     let asking = |asked: Asked| Asked { asking: true, ..asked };
     let pair = Asked { several: true, ..read() };
     let migrate = Asked { migrate: true, several: true, ..write() };
-    for (asked, view, held) in [
-        (read(), leaving, here),
-        (write(), leaving, here),
-        (read(), leaving, gone),
-        (write(), leaving, gone),
-        (pair, leaving, both),
-        (pair, leaving, half),
-        (pair, leaving, none),
-        (migrate, leaving, half),
-        (read(), arriving, here),
-        (read(), arriving, gone),
-        (asking(read()), arriving, here),
-        (asking(write()), arriving, gone),
-        (asking(pair), arriving, both),
-        (asking(pair), arriving, half),
-        (asking(pair), arriving, none),
-        (asking(read()), arriving, none),
-        (migrate, arriving, half),
-        (asking(read()), leaving, gone),
-        (read(), View { owner: Some('B'), ..leaving }, gone),
-        (migrate, View { owner: Some('B'), ..leaving }, none),
-        (Asked { read_only: true, ..read() }, arriving, gone),
-    ] {
-        ask_moving(trace, &asked, &view, held);
-    }
+
+    score::why(
+        trace,
+        "The source serves a key that it still has, for reads and writes, because the target does not have \
+         that key yet.",
+    );
+    ask_moving(trace, &read(), &leaving, here);
+    ask_moving(trace, &write(), &leaving, here);
+
+    score::why(
+        trace,
+        "A key that the source lacks has moved or is new, so the reply is ASK with the target; serving it \
+         here could create a second copy.",
+    );
+    ask_moving(trace, &read(), &leaving, gone);
+    ask_moving(trace, &write(), &leaving, gone);
+
+    score::why(
+        trace,
+        "The source serves if no key is missing and answers ASK if none is present; if the keys are split, \
+         neither node can serve yet, so it answers TRYAGAIN.",
+    );
+    ask_moving(trace, &pair, &leaving, both);
+    ask_moving(trace, &pair, &leaving, half);
+    ask_moving(trace, &pair, &leaving, none);
+
+    score::why(
+        trace,
+        "MIGRATE is what moves the keys, so the source serves it before it looks at them; otherwise one \
+         missing key would stall the migration.",
+    );
+    ask_moving(trace, &migrate, &leaving, half);
+
+    score::why(
+        trace,
+        "Without ASKING, the client has not tried the source, which may still have the key; so the target \
+         returns `None`, which leads to MOVED.",
+    );
+    ask_moving(trace, &read(), &arriving, here);
+    ask_moving(trace, &read(), &arriving, gone);
+
+    score::why(
+        trace,
+        "After ASKING, the target serves a single key even if it is missing, because the source lacks it \
+         too; otherwise no new key could be created.",
+    );
+    ask_moving(trace, &asking(read()), &arriving, here);
+    ask_moving(trace, &asking(write()), &arriving, gone);
+
+    score::why(
+        trace,
+        "The target serves several keys only if none is missing, because a missing one may still be on the \
+         source; otherwise it answers TRYAGAIN.",
+    );
+    ask_moving(trace, &asking(pair), &arriving, both);
+    ask_moving(trace, &asking(pair), &arriving, half);
+    ask_moving(trace, &asking(pair), &arriving, none);
+
+    score::why(
+        trace,
+        "This command names one key twice, so `several` is false although the count is 2; a single key \
+         cannot be split between two nodes.",
+    );
+    ask_moving(trace, &asking(read()), &arriving, none);
+
+    score::why(
+        trace,
+        "The target serves MIGRATE too, even without ASKING and with keys missing, or a repair could not \
+         move keys back to the owner.",
+    );
+    ask_moving(trace, &migrate, &arriving, half);
+
+    score::why(
+        trace,
+        "ASKING means something only at the target; the source still answers ASK for a missing key, or it \
+         could create a second copy.",
+    );
+    ask_moving(trace, &asking(read()), &leaving, gone);
+
+    score::why(
+        trace,
+        "This node no longer owns the slot, so its MIGRATING flag is stale and counts for no command; \
+         `None` sends the client to the real owner.",
+    );
+    let former_owner = View { owner: Some('B'), ..leaving };
+    ask_moving(trace, &read(), &former_owner, gone);
+    ask_moving(trace, &migrate, &former_owner, none);
+
+    score::why(
+        trace,
+        "READONLY does not replace ASKING: the key may still be on the source, so the target would wrongly \
+         report it missing.",
+    );
+    ask_moving(trace, &Asked { read_only: true, ..read() }, &arriving, gone);
+
+    score::why(
+        trace,
+        "A stale MIGRATING flag does not cancel IMPORTING, so this node serves as the target; otherwise it \
+         would send the client back to the source.",
+    );
+    let both_flags = View { moving: Moving { to: Some('C'), from: Some('B') }, ..arriving };
+    ask_moving(trace, &asking(read()), &both_flags, gone);
     Ok(())
 }
 

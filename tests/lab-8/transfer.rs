@@ -49,9 +49,11 @@ fn advance(trace: &mut Trace, transfer: &mut Transfer<char>, reply: Told) -> Pro
     let order = transfer.order();
     let input = format!("{} → {}", show_order(order.as_ref()), show_reply(&reply));
     let stage = discriminant(&transfer.stage);
+    let moved_before = transfer.moved;
     let progress = score::with_input(&input, || transfer.answered(reply));
-    let next = match progress {
-        Progress::GoOn => "go on".into(),
+    // A row shows all that its step has changed, so that a wrong step does not fail in a later row.
+    let mut next = match progress {
+        Progress::GoOn => format!("go on: {}", show_order(transfer.order().as_ref())),
         Progress::Again => format!("again: {}", show_order(transfer.order().as_ref())),
         Progress::Done if transfer.order().is_some() => {
             format!("done, but the stage is {:?}", transfer.stage)
@@ -62,12 +64,77 @@ fn advance(trace: &mut Trace, transfer: &mut Transfer<char>, reply: Told) -> Pro
         }
         Progress::Stuck => "stuck".to_string(),
     };
+    if transfer.moved != moved_before && progress != Progress::Done {
+        next += &format!(" (keys moved: {})", transfer.moved);
+    }
     trace.call(input, next);
     progress
 }
 
 fn keys(names: &[&str]) -> Told {
     Told::Keys(names.iter().map(|name| Bytes::copy_from_slice(name.as_bytes())).collect())
+}
+
+/// Why the reference goes from `stage` to its next stage after `reply`.
+fn reason(stage: &Stage, reply: &Told) -> &'static str {
+    match (stage, reply) {
+        (Stage::Announce(_) | Stage::Done, _) => {
+            "Gossip also spreads the new owner, so after any reply to `Announce`, or none, the next master \
+             follows; after the last, stage and result are both `Done`."
+        }
+        (Stage::Send { .. }, Told::Lost) => {
+            "The keys may have arrived although the reply was lost, so the same `Send` is repeated with \
+             `replace`, or it would fail with BUSYKEY."
+        }
+        (Stage::Send { .. }, Told::BusyKey) => {
+            "Clients use the source's copy until it has moved, so the target's is outdated, and the same \
+             `Send` is repeated with `replace`."
+        }
+        (_, Told::Lost) => {
+            "Without a reply, the command may not have been executed; it is safe to repeat, so the stage \
+             stays and the result is `Again`."
+        }
+        (Stage::Importing, Told::Ok) => {
+            "The target now expects the slot, so `Migrating` follows, which makes the source redirect \
+             clients there."
+        }
+        (Stage::Importing, Told::AlreadyTheOwner) => {
+            "An earlier attempt has completed the handover, so `Release` follows; otherwise the source \
+             might keep its claim and its flag."
+        }
+        (Stage::Migrating, Told::Ok) => {
+            "The source now creates no more keys in the slot, so `List` follows, to find those that must \
+             move."
+        }
+        (Stage::List, Told::Keys(keys)) if keys.is_empty() => {
+            "The source is empty, so `HandOver` follows: the target takes the slot before the source gives \
+             it up, or each would redirect to the other."
+        }
+        (Stage::List, Told::Keys(_)) => {
+            "The listed keys are sent without `replace`, which is only for a repeated `Send`; they count in \
+             `moved` only once they have arrived."
+        }
+        (Stage::Send { .. }, Told::Ok) => {
+            "These keys have arrived, so each adds 1 to `moved`; `List` follows, because a key that is left \
+             on the source at the handover would be lost."
+        }
+        (Stage::HandOver, Told::Ok) => {
+            "The target owns the slot now, so `Release` follows; otherwise the source would keep its \
+             MIGRATING flag."
+        }
+        (Stage::Release, Told::Ok) => {
+            "The source has given the slot up, so `Announce(0)` follows; if there is no other master to \
+             tell, stage and result are both `Done`."
+        }
+        (Stage::Release, Told::NotAMaster) => {
+            "A source that loses its last slot becomes a replica, so this reply counts as OK: `Announce(0)` \
+             follows, or `Done` if there is no other master."
+        }
+        _ => {
+            "The command was refused, and continuing could lose keys, so the result is `Stuck`; the stage \
+             stays, to show the operator where the transfer stopped."
+        }
+    }
 }
 
 pub(super) fn transfers(trace: &mut Trace) -> Result<(), Broken> {
@@ -136,11 +203,26 @@ pub(super) fn transfers(trace: &mut Trace) -> Result<(), Broken> {
         ("11. MIGRATE fails", &['O'], vec![ok(), ok(), keys(&["a"]), Told::Error]),
         ("12. the target does not take the slot", &['O'], vec![ok(), ok(), keys(&[]), Told::Error]),
         ("13. the source still has keys", &['O'], vec![Told::AlreadyTheOwner, Told::Error]),
+        ("14. the target is a replica", &['O'], vec![Told::NotAMaster]),
+        ("15. the source is a replica", &['O'], vec![ok(), Told::NotAMaster]),
+        ("16. the target has become a replica", &['O'], vec![ok(), ok(), keys(&[]), Told::NotAMaster]),
+        (
+            "17. the source's last slot, and no other masters",
+            &[],
+            vec![Told::AlreadyTheOwner, Told::NotAMaster],
+        ),
+        ("18. MIGRATE times out twice", &['O'], vec![ok(), ok(), keys(&["a"]), Told::Lost, Told::Lost]),
+        (
+            "19. the others do not answer",
+            &['O', 'P', 'Q'],
+            vec![Told::AlreadyTheOwner, ok(), Told::Lost, Told::Lost, Told::Lost],
+        ),
     ];
     for (title, others, script) in runs {
         trace.note(Millis::ZERO, None, title);
         let mut transfer = Transfer::new(slot(9252), 'S', 'T', others.to_vec());
         for reply in script {
+            score::why(trace, reason(&transfer.stage, &reply));
             if matches!(advance(trace, &mut transfer, reply), Progress::Done | Progress::Stuck) {
                 break;
             }
@@ -187,10 +269,7 @@ fn all_steps(trace: &mut Trace, others: usize) {
             let heading = format!("a transfer with {moved} keys moved; other masters: {:?}", start.others);
             trace.note(Millis::ZERO, None, heading);
             let mut transfer = Transfer { stage: stage.clone(), moved, ..start.clone() };
-            if advance(trace, &mut transfer, reply) == Progress::GoOn {
-                trace.call("the next command", show_order(transfer.order().as_ref()));
-            }
-            trace.call("keys moved", transfer.moved.to_string());
+            advance(trace, &mut transfer, reply);
         }
     }
 }
