@@ -125,8 +125,8 @@ pub fn close<N: Copy + Eq>(findings: &[Finding<N>]) -> Result<Vec<Repair<N>>, Un
         }
     }
 
-    // If source and target still agree on a migration, it is finished. No other node has keys in that case,
-    // so any remaining flags can simply be cleared.
+    // A migration on which source and target still agree is completed. If the owner is undisputed, no other
+    // node has keys, so the other flags can simply be cleared.
     if let Some(target) = owner.migrating.filter(|_| !is_disputed) {
         if importers.contains(&target) {
             repairs.push(Repair::Transfer { from: owner.node, to: target });
@@ -136,12 +136,9 @@ pub fn close<N: Copy + Eq>(findings: &[Finding<N>]) -> Result<Vec<Repair<N>>, Un
         for &at in importers.iter().filter(|&&at| at != target) {
             repairs.push(Repair::Stable { at });
         }
-        return Ok(repairs);
-    }
-
-    // A node that does not own the slot accepts `MIGRATE` only while it is importing, so its keys must move
-    // before its flag is cleared.
-    if !importers.is_empty() {
+    } else if !importers.is_empty() {
+        // A node that does not own the slot accepts `MIGRATE` only while it is importing, so its keys must
+        // move before its flag is cleared.
         for &from in &importers {
             repairs.extend([Repair::MoveKeys { from, to: owner.node }, Repair::Stable { at: from }]);
         }

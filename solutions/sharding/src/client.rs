@@ -20,10 +20,10 @@ pub fn batches(nodes: &[usize]) -> Vec<Batch> {
     let mut batches: Vec<Batch> = Vec::new();
     let mut batch_of_node = BTreeMap::new();
     for (command, &node) in nodes.iter().enumerate() {
-        let index = *batch_of_node.entry(node).or_insert(batches.len());
-        if index == batches.len() {
+        let index = *batch_of_node.entry(node).or_insert_with(|| {
             batches.push(Batch { node, commands: Vec::new() });
-        }
+            batches.len() - 1
+        });
 
         // Commands for one key go to one node, so keeping their order lets a `GET` see an earlier `SET`.
         batches[index].commands.push(command);

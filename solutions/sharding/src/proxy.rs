@@ -80,11 +80,11 @@ pub fn split(args: Args<'_>, step: usize, mut server_of: impl FnMut(&[u8]) -> us
     let mut part_of_server = BTreeMap::new();
     for (element, key) in (1..args.len()).step_by(step).enumerate() {
         let server = server_of(&args[key]);
-        let index = *part_of_server.entry(server).or_insert(parts.len());
-        if index == parts.len() {
+        let index = *part_of_server.entry(server).or_insert_with(|| {
             let command = ArgsBuf::from_parts([args.name()]);
             parts.push(Part { server, command, elements: Vec::new() });
-        }
+            parts.len() - 1
+        });
 
         // The client expects the values in the order of its keys, so `join` needs each element's position.
         let part = &mut parts[index];
