@@ -101,8 +101,8 @@ pub(super) fn circles(trace: &mut Trace) -> Result<(), Broken> {
 
     score::why(
         trace,
-        "These two servers share a position; both points stay, the earlier server's first, or two clients \
-         could send one key to different servers.",
+        "These two servers share a position; each keeps all its points, and the earlier server's comes \
+         first, or two clients could send one key to different servers.",
     );
     circle(trace, &[("cache25", 1), ("cache501", 1)], 160);
     circle(trace, &[("cache501", 1), ("cache25", 1)], 160);

@@ -104,7 +104,7 @@ pub(super) fn verdicts(trace: &mut Trace) -> Result<(), Broken> {
         lift(trace, true, failed_for, 1000);
     }
 
-    trace.note(Millis::ZERO, None, "a node timeout of 15000 ms");
+    trace.note(Millis::ZERO, None, "the node timeout is set to 15000 ms");
     score::why(
         trace,
         "A failover takes longer with a longer node timeout, so the wait is `UNDO_AFTER` times the \

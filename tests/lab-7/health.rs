@@ -102,8 +102,8 @@ pub(super) fn serving(trace: &mut Trace) -> Result<(), Broken> {
 
     score::why(
         trace,
-        "A master may have been replaced, so it waits one node timeout from its last check in a minority \
-         (12400); only a change of `ok`, not of `why`, returns true.",
+        "The master may have been replaced, so `why` is `Rejoining` for one node timeout from its last \
+         check in a minority (12400); only a change of `ok` returns true.",
     );
     look(trace, &mut master, 12_500, 1000, seen);
     look(trace, &mut master, 13_399, 1000, seen);

@@ -18,7 +18,8 @@ fn show_due(due: Due) -> String {
 /// connection, and the new one resends the pending ping anyway. So an answer may set it or not.
 fn effective_due(now: Millis, contact: &Contact, timeout: u64) -> Due {
     let due = lab::due(now, contact, Millis(timeout));
-    Due { ping: due.ping && !due.reconnect, ..due }
+    let is_resend = due.reconnect && contact.ping_sent != Millis::ZERO;
+    Due { ping: due.ping && !is_resend, ..due }
 }
 
 fn judge(trace: &mut Trace, contact: &Contact, timeout: u64) {

@@ -65,7 +65,7 @@ fn advance(trace: &mut Trace, transfer: &mut Transfer<char>, reply: Told) -> Pro
         Progress::Stuck => "stuck".to_string(),
     };
     if transfer.moved != moved_before && progress != Progress::Done {
-        next += &format!(" (keys moved: {})", transfer.moved);
+        next += &format!("; keys moved: {}", transfer.moved);
     }
     trace.call(input, next);
     progress
@@ -131,8 +131,8 @@ fn reason(stage: &Stage, reply: &Told) -> &'static str {
              follows, or `Done` if there is no other master."
         }
         _ => {
-            "The command was refused, and continuing could lose keys, so the result is `Stuck`; the stage \
-             stays, to show the operator where the transfer stopped."
+            "This command was refused, so the stage stays and the result is `Stuck`; continuing could lose \
+             keys, whereas an open slot still serves its clients."
         }
     }
 }
