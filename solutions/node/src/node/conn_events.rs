@@ -40,13 +40,18 @@ impl Node {
         if self.must_wait(id) {
             return self.postpone(Event::Received(id, data.into()));
         }
+
         self.stats.net_input_bytes += data.len() as u64;
         self.stats.reads += 1;
         let Some(conn) = self.conns.get_mut(id) else { return };
         conn.last_input = now;
-        if !matches!(conn.kind, Kind::Client | Kind::Replica) && self.receive_from_server(id, data) {
+
+        // A replica began as a client, and its acknowledgements are ordinary commands.
+        let sends_commands = matches!(conn.kind, Kind::Client | Kind::Replica);
+        if !sends_commands && self.receive_from_server(id, data) {
             return;
         }
+
         self.with_conn(id, |node, conn| node.receive_commands(conn, data));
         self.resume_clients();
         self.end_event();
@@ -84,6 +89,7 @@ impl Node {
         if conn.closing {
             return;
         }
+
         let mut input = std::mem::take(&mut conn.input);
         if conn.waits() || self.persistence.is_exiting() {
             input.pending.extend_from_slice(data);
@@ -98,6 +104,8 @@ impl Node {
             input.pending = pending;
             let _ = input.pending.split_to(used);
         }
+
+        // An empty buffer is freed, or an idle client would keep the memory of its largest command.
         if input.pending.is_empty() {
             input.pending = bytes::BytesMut::new();
         }

@@ -21,38 +21,41 @@ impl Node {
         let mut used = 0;
         conn.throttled = false;
         self.resource_usage.start();
+
         while used < buffer.len() && !conn.closing && !conn.waits() {
-            if conn.out.len() >= OUTPUT_HIGH_WATER && matches!(conn.kind, Kind::Client) {
+            // A client that sends commands but reads no replies would make its output grow without limit.
+            let must_throttle = conn.out.len() >= OUTPUT_HIGH_WATER && matches!(conn.kind, Kind::Client);
+            if must_throttle {
                 conn.throttled = true;
                 break;
             }
-            let rest = &buffer[used..];
+
+            // The limits are read for each command, because the previous one may have been `AUTH`.
             let limits = Limits {
                 bulk: self.config.proto_max_bulk_len as i64,
                 authenticated: conn.authenticated || self.acl.is_open(),
                 ..Limits::DEFAULT
             };
-            match input.decoder.decode(rest, &limits) {
-                Ok(Some(length)) => {
-                    let args = input.decoder.args(rest);
-                    if !args.is_empty() && !self.execute(conn, args) {
-                        // The command stays in the buffer, and is parsed again when it may run.
-                        break;
-                    }
-                    used += length;
-                }
+            let rest = &buffer[used..];
+            let length = match input.decoder.decode(rest, &limits) {
+                Ok(Some(length)) => length,
                 Ok(None) => break,
                 Err(error) => {
-                    // The parser cannot recover from a protocol error: reply, then close.
-                    self.log(
-                        LogLevel::Verbose,
-                        format!("Protocol error ({error}) from client: {}", conn.addr),
-                    );
+                    // We cannot tell where the next command begins, so the connection is of no further use.
+                    let text = format!("Protocol error ({error}) from client: {}", conn.addr);
+                    self.log(LogLevel::Verbose, text);
                     conn.encoder().error(&format!("ERR Protocol error: {error}"));
                     self.close_taken(conn);
                     return buffer.len();
                 }
+            };
+
+            // A command that must wait stays in the buffer, and is parsed again when it may run.
+            let args = input.decoder.args(rest);
+            if !args.is_empty() && !self.execute(conn, args) {
+                break;
             }
+            used += length;
         }
         used
     }
@@ -60,37 +63,37 @@ impl Node {
     /// Runs the same checks as Redis, in the same order, and then the command. If the command must wait,
     /// returns false and changes nothing.
     fn execute(&mut self, conn: &mut Conn, args: Args<'_>) -> bool {
-        let before = conn.out.len();
-        conn.reply_begins = before;
+        let begin = conn.out.len();
+        conn.reply_begins = begin;
+
+        // Permissions come first, so that not even a redirection reaches a client that lacks them.
         let resolved = self.config.commands.resolve(args, self.sentinel.is_some());
-        let resolved = resolved.and_then(|call| self.authorize(conn, call, args).map(|()| call));
+        let authorized = resolved.and_then(|call| self.authorize(conn, call, args).map(|()| call));
+        let called = authorized.as_ref().ok().copied();
+
+        // Routing comes before admission. Otherwise a cluster replica would answer a write with `READONLY`,
+        // and the client would not learn where the master is.
         if self.cluster.is_some()
-            && let Ok(call) = &resolved
-            && self.redirect(conn, *call, args)
+            && let Some(call) = called
+            && self.redirect(conn, call, args)
         {
             withhold_reply(conn);
             return true;
         }
-        let called = resolved.as_ref().ok().copied();
-        let admitted = resolved.and_then(|call| {
+
+        let admitted = authorized.and_then(|call| {
             self.admit(conn, call)?;
             subscriber_error(conn, call.spec.name).map_or(Ok(()), Err)?;
             self.enforce_maxmemory(conn, call.spec)?;
             Ok(call)
         });
         match admitted {
-            Ok(call) => {
-                if self.is_paused_for(conn, call.spec) || self.waits_for_migration(conn, call, args) {
-                    conn.postponed = true;
-                    return false;
-                }
-                if !self.queue(conn, call, args) {
-                    self.run(conn, call, args, true);
-                    conn.last_write_offset = self.replication.offset();
-                    self.watches.settle(conn);
-                    self.serve_waiting();
-                }
+            Ok(call) if self.is_paused_for(conn, call.spec) || self.waits_for_migration(conn, call, args) => {
+                conn.postponed = true;
+                return false;
             }
+            Ok(call) => self.queue_or_run(conn, call, args),
+            // Neither an HTTP request nor `PARTITION` is in the command table, so both arrive as errors.
             Err(_) if is_http(args) => {
                 self.close_http_client(conn);
                 return true;
@@ -98,18 +101,47 @@ impl Node {
             Err(_) if self.partition_command(conn, args) => {}
             Err(text) => self.refuse(conn, args, &text),
         }
+
+        self.end_command(conn, called, args, begin);
+        true
+    }
+
+    /// Runs an admitted command, unless it belongs in the client's open transaction.
+    #[inline]
+    fn queue_or_run(&mut self, conn: &mut Conn, call: Call, args: Args<'_>) {
+        if self.queue(conn, call, args) {
+            return;
+        }
+        self.run(conn, call, args, true);
+
+        // A later `WAIT` by this client waits until the replicas have acknowledged this offset.
+        conn.last_write_offset = self.replication.offset();
+        self.watches.settle(conn);
+
+        // Blocked clients are served now, or the next command could take the element that they waited for.
+        self.serve_waiting();
+    }
+
+    /// Updates a connection after its command was run, queued or refused. `begin` is the reply's index in the
+    /// output.
+    #[inline]
+    fn end_command(&mut self, conn: &mut Conn, called: Option<Call>, args: Args<'_>, begin: usize) {
         if self.cluster.is_some() {
             conn.update_routing_flags(called);
         }
+
+        // Withholding truncates the output, so it must precede the notifications that this client receives.
         withhold_reply(conn);
         self.publish_events(Some(conn));
-        if conn.is_replica() && conn.out.len() > before {
-            self.drop_replying_replica(conn, args, before);
-        } else if conn.is_replica() && !self.replication.is_attached(conn.id) {
-            // The command disconnected all replicas, but missed its own connection, which is taken out.
-            self.close_taken(conn);
+
+        if conn.is_replica() {
+            if conn.out.len() > begin {
+                self.drop_replying_replica(conn, args, begin);
+            } else if !self.replication.is_attached(conn.id) {
+                // The command disconnected all replicas, but missed its own connection, which is taken out.
+                self.close_taken(conn);
+            }
         }
-        true
     }
 
     /// Disconnects a replica whose command produced a reply, as Redis does. The replica would read the reply
@@ -167,7 +199,9 @@ impl Node {
     pub(crate) fn run_unmonitored(&mut self, conn: &mut Conn, call: Call, args: Args<'_>, may_block: bool) {
         conn.last_command = call.spec.name;
         self.stats.commands_processed += 1;
-        let (begin, begun) = (conn.out.len(), self.resource_usage.begun());
+
+        let begin = conn.out.len();
+        let started_at = self.resource_usage.begun();
         match call.command.run {
             Run::Data(handler) => {
                 match self.router().and_then(|router| router.unsupported(call.spec, args)) {
@@ -177,25 +211,28 @@ impl Node {
             }
             Run::Node(index) => HANDLERS[index].1(self, conn, args),
         }
-        let took = self.resource_usage.lap(begun);
+        let took = self.resource_usage.lap(started_at);
+
+        self.record_command(conn, call, args, begin, took);
+    }
+
+    /// Records a command that took `micros` in the statistics, the latency monitor and the slow log. `begin`
+    /// is the reply's index in the output.
+    #[inline]
+    fn record_command(&mut self, conn: &Conn, call: Call, args: Args<'_>, begin: usize, micros: u64) {
+        // A handler returns no result, so only its reply shows whether it has failed.
         let failed = conn.out.get(begin) == Some(&b'-');
-        let track = self.config.latency_tracking;
-        let counted = self.stats.command(call.index);
-        counted.count(took, track);
+        let counters = self.stats.command(call.index);
+        counters.count(micros, self.config.latency_tracking);
         if failed {
-            counted.failed += 1;
+            counters.failed += 1;
             self.stats.count_error(&conn.out[begin + 1..]);
         }
-        self.note_command_latency(call.spec, took);
-        if self.is_slow(call.spec, took) {
-            self.diagnostics.slowlog.add(
-                self.now,
-                took,
-                call.spec.name,
-                args,
-                conn,
-                self.config.slowlog_max_len,
-            );
+
+        self.note_command_latency(call.spec, micros);
+        if self.is_slow(call.spec, micros) {
+            let max_len = self.config.slowlog_max_len;
+            self.diagnostics.slowlog.add(self.now, micros, call.spec.name, args, conn, max_len);
         }
     }
 
@@ -220,6 +257,7 @@ impl Node {
             ExpiredKey::Delete if self.is_paused() => ExpiredKey::Hide,
             policy => policy,
         };
+
         self.propagation.effects.wanted = self.wanted_events(Origin::Client);
         self.propagation.effects.most_reply =
             Some(self.config.client_output_buffer_limit[0].hard).filter(|limit| *limit > 0);
@@ -235,6 +273,8 @@ impl Node {
             effects: &mut self.propagation.effects,
         };
         handler(&mut ctx, args);
+
+        // `after_data` clears the effects, so a request to block must be taken out of them first.
         let wait = self.propagation.effects.wait.take();
         self.after_data(conn, args);
         if let Some(wait) = wait {
@@ -246,20 +286,30 @@ impl Node {
     /// Checks whether the node's current state allows this client to run this command.
     pub(crate) fn admit(&self, conn: &Conn, call: Call) -> Result<(), ErrorReply> {
         let spec = call.spec;
+
         // `EXEC` is admitted only if each of the queued commands would be.
         let queued = conn.transaction.as_ref().filter(|_| spec.name == "exec");
         let any = |flag| spec.flags.contains(flag) || queued.is_some_and(|queued| queued.any(flag));
         let all = |flag| spec.flags.contains(flag) && queued.is_none_or(|queued| queued.all(flag));
         let write = any(Flags::WRITE);
-        if (write || spec.name == "ping")
+
+        // A master that cannot save would acknowledge writes that a restart loses. `PING` fails as well, so
+        // that monitoring notices the problem.
+        let is_write_or_ping = write || spec.name == "ping";
+        if is_write_or_ping
             && let Some(text) = self.persistence.write_error(&self.config)
             && !self.replication.is_replica()
         {
             return Err(text);
         }
+
+        // `min-replicas-to-write` stops an isolated master from accepting writes that a failover discards.
         if write && let Some(text) = self.replication.write_refusal(self.now, &self.config) {
             return Err(text.into());
         }
+
+        // A replica's master would never learn of a client's write, and a node that is loading has only part
+        // of its data.
         let loading = self.persistence.is_loading();
         if self.replication.is_replica() || loading {
             let gate = Gate {
@@ -276,9 +326,13 @@ impl Node {
         if any(Flags::NO_ASYNC_LOADING) && self.is_async_loading() {
             return Err(Refusal::Loading.to_string().into());
         }
-        if conn.is_replica() && [Flags::WRITE, Flags::READONLY, Flags::MAY_REPLICATE].into_iter().any(any) {
+
+        // Replicas are exempt from `CLIENT PAUSE`, so otherwise a client could pose as one to evade it.
+        let uses_keyspace = || any(Flags::WRITE) || any(Flags::READONLY) || any(Flags::MAY_REPLICATE);
+        if conn.is_replica() && uses_keyspace() {
             return Err("ERR Replica can't interact with the keyspace".into());
         }
+
         Ok(())
     }
 }

@@ -60,12 +60,17 @@ impl Node {
         if let Some(why) = effects.damaged.take() {
             self.warn(format!("Refused to restore a key: {why}"));
         }
+
         if self.replication.is_replica() {
             self.after_data_on_replica();
         }
         self.note_changes(conn.db);
+
+        // Even a read may have deleted expired keys. Replicas do not expire keys, so they need those `DEL`s.
         let effects = &self.propagation.effects;
-        if effects.has_written() || !effects.before.is_empty() || !effects.elsewhere.is_empty() {
+        let has_changes =
+            effects.has_written() || !effects.before.is_empty() || !effects.elsewhere.is_empty();
+        if has_changes {
             if self.is_propagating() {
                 let effects = std::mem::take(&mut self.propagation.effects);
                 self.propagate_effects(conn, args, &effects);
@@ -73,6 +78,7 @@ impl Node {
             }
             self.blocking.keys_ready(self.propagation.effects.ready.drain(..));
         }
+
         self.propagation.effects.clear();
     }
 

@@ -107,6 +107,20 @@ impl Replication {
             client.hello.port == wanted.port && client.ip().eq_ignore_ascii_case(&wanted.host)
         })
     }
+
+    /// The address in `FAILOVER TO host port`, if an online replica has it. The error is the reply.
+    fn failover_target(&self, host: String, port: i64) -> Result<Endpoint, &'static str> {
+        const NOT_A_REPLICA: &str = "ERR FAILOVER target HOST and PORT is not a replica.";
+        let port = u16::try_from(port).map_err(|_| NOT_A_REPLICA)?;
+        let target = Endpoint::new(host, port);
+        let replica = self.replica_at(&target).ok_or(NOT_A_REPLICA)?;
+
+        // Writes would stay paused for the rest of the replica's full resynchronisation.
+        if !replica.has_snapshot() {
+            return Err("ERR FAILOVER target replica is not online.");
+        }
+        Ok(target)
+    }
 }
 
 impl Context<'_> {
@@ -125,25 +139,27 @@ impl Context<'_> {
         if self.replication.replicas.is_empty() {
             return refuse("FAILOVER requires connected replicas.");
         }
-        if request.force && (request.timeout.is_none() || request.target.is_none()) {
+
+        // `FORCE` may promote a replica that lacks writes, so the operator must say which one, and when.
+        let has_timeout_and_target = request.timeout.is_some() && request.target.is_some();
+        if request.force && !has_timeout_and_target {
             return refuse("FAILOVER with force option requires both a timeout and target HOST and IP.");
         }
-        let mut target = None;
-        if let Some((host, port)) = request.target {
-            target = u16::try_from(port).ok().map(|port| Endpoint::new(host, port));
-            let Some(replica) = target.as_ref().and_then(|wanted| self.replication.replica_at(wanted)) else {
-                return refuse("FAILOVER target HOST and PORT is not a replica.");
-            };
-            if !replica.has_snapshot() {
-                return refuse("FAILOVER target replica is not online.");
-            }
+
+        let target = match request.target {
+            Some((host, port)) => Some(self.replication.failover_target(host, port)?),
+            None => None,
+        };
+        match &target {
+            Some(to) => self.notice(format!("FAILOVER requested to {to}.")),
+            None => self.notice("FAILOVER requested."),
         }
-        self.notice(
-            target.as_ref().map_or("FAILOVER requested.".into(), |to| format!("FAILOVER requested to {to}.")),
-        );
+
+        // From here on the host pauses writes, or the target might never catch up.
         let deadline = request.timeout.map(|timeout| self.now + timeout);
         self.replication.failover =
             Some(Failover { stage: Stage::WaitForSync, target, deadline, force: request.force });
+
         // The target may have caught up already.
         self.replication.turn.acked = true;
         Ok(())
@@ -156,6 +172,7 @@ impl Context<'_> {
         let Some(failover) = replication.failover.as_ref().filter(|_| !replication.has_handed_over()) else {
             return;
         };
+
         if failover.deadline.is_some_and(|deadline| self.now >= deadline) {
             let Some(to) = failover.target.clone().filter(|_| failover.force) else {
                 return self.abort_failover("Replica never caught up before timeout");
@@ -163,6 +180,8 @@ impl Context<'_> {
             self.notice(format!("FAILOVER to {to} time out exceeded, failing over."));
             return self.follow_target(to);
         }
+
+        // Writes are paused, so a replica that has acknowledged our offset has every write.
         let is_caught_up =
             |replica: &&Replica| replication.acks.acked(replica.conn()) == Some(replication.offset());
         let chosen = match &failover.target {
@@ -170,6 +189,7 @@ impl Context<'_> {
             None => replication.replicas.iter().find(is_caught_up),
         };
         let Some(Replica { client, .. }) = chosen else { return };
+
         let to = Endpoint::new(client.ip(), client.hello.port);
         self.notice(format!("Failover target {to} is synced, failing over."));
         self.follow_target(to);

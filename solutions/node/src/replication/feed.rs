@@ -2,7 +2,7 @@
 
 use core_types::Offset;
 
-use super::replica::Payload;
+use super::replica::{Payload, Replica};
 use super::{Context, Output, Replication};
 use crate::config::OutputLimit;
 use crate::effect::ConnId;
@@ -28,37 +28,62 @@ fn checked_ack(acks: &Acks<ConnId>, id: ConnId, offset: Offset) -> Option<Offset
     Some(offset.max(acks.acked(id)?))
 }
 
-impl Replication {
-    /// Fills a replica's output buffer: first from its queue, then from the stream.
-    fn fill(&mut self, id: ConnId) {
-        let Some(replica) = self.replicas.iter_mut().find(|replica| replica.conn() == id) else { return };
-        while let Some(mut next) = replica.queue.pop_front() {
-            let count = SNAPSHOT_AHEAD.saturating_sub(replica.unsent()).min(next.len());
-            if count == 0 && !next.is_empty() {
-                return replica.queue.push_front(next);
+impl Replica {
+    /// Passes queued bytes to the connection, until the queue is empty or the output buffer is full.
+    fn send_queued(&mut self, outputs: &mut Vec<Output>) {
+        while let Some(mut next) = self.queue.pop_front() {
+            // The output buffer is a copy, so without a limit each replica would hold a whole snapshot.
+            let count = SNAPSHOT_AHEAD.saturating_sub(self.unsent()).min(next.len());
+            let is_full = count == 0 && !next.is_empty();
+            if is_full {
+                return self.queue.push_front(next);
             }
-            replica.send(next.split_to(count), &mut self.outputs);
+
+            self.send(next.split_to(count), outputs);
             if !next.is_empty() {
-                replica.queue.push_front(next);
+                self.queue.push_front(next);
             }
-            if let Payload::Queued(left) = replica.payload {
-                replica.payload = match left.saturating_sub(count) {
-                    0 => Payload::EndsAt(replica.handed),
+
+            // The transfer ends only when the socket has taken its last byte, which `replica_sent` detects.
+            if let Payload::Queued(left) = self.payload {
+                self.payload = match left.saturating_sub(count) {
+                    0 => Payload::EndsAt(self.handed),
                     left => Payload::Queued(left),
                 };
             }
         }
-        let Some(log) = &self.log else { return };
+    }
+}
+
+impl Replication {
+    /// Fills a replica's output buffer: first from its queue, then from the stream.
+    fn fill(&mut self, id: ConnId) {
+        let Some(replica) = self.replicas.iter_mut().find(|replica| replica.conn() == id) else { return };
+
+        // The queue holds what precedes the stream, such as a snapshot, so the log must not overtake it.
+        replica.send_queued(&mut self.outputs);
+        if !replica.queue.is_empty() {
+            return;
+        }
+
         // Only online replicas read the log here. For the others, see `hand_over_log`.
+        let Some(log) = &self.log else { return };
         while replica.attachment.phase() == Phase::Online && replica.unsent() < STREAM_AHEAD {
-            let before = replica.handed;
             let Some(room) = checked_room(&self.fanout, id, log, STREAM_AHEAD - replica.unsent()) else {
                 break;
             };
+
+            let handed_before = replica.handed;
             self.fanout.take(id, log, room, &mut self.pieces);
-            self.pieces.drain(..).for_each(|piece| replica.attachment.written(&piece, &mut self.sending));
-            self.sending.drain(..).for_each(|bytes| replica.send(bytes, &mut self.outputs));
-            if replica.handed == before {
+            for piece in self.pieces.drain(..) {
+                replica.attachment.written(&piece, &mut self.sending);
+            }
+            for bytes in self.sending.drain(..) {
+                replica.send(bytes, &mut self.outputs);
+            }
+
+            let is_caught_up = replica.handed == handed_before;
+            if is_caught_up {
                 break;
             }
         }

@@ -13,6 +13,7 @@ impl Replication {
     pub fn info(&self, now: Millis, config: &Config) -> Vec<(String, String)> {
         let mut list = Vec::new();
         let mut add = |name: &str, value: String| list.push((name.to_string(), value));
+
         match (&self.role, &self.upstream) {
             (Role::Replica { of }, Some(upstream)) => {
                 add("role", "slave".into());
@@ -22,32 +23,46 @@ impl Replication {
             }
             _ => add("role", "master".into()),
         }
+
+        self.replicas_info(now, config, &mut add);
+        add("master_failover_state", self.failover_state().into());
+        self.history_info(config, &mut add);
+        list
+    }
+
+    /// The fields about our replicas. Sentinels discover the replicas from these.
+    fn replicas_info(&self, now: Millis, config: &Config, add: &mut impl FnMut(&str, String)) {
         add("connected_slaves", self.replicas.len().to_string());
-        if config.min_replicas_to_write > 0 && config.min_replicas_max_lag.0 > 0 {
+        let requires_replicas = config.min_replicas_to_write > 0 && config.min_replicas_max_lag.0 > 0;
+        if requires_replicas {
             add("min_slaves_good_slaves", self.acks.good(now, config.min_replicas_max_lag).to_string());
         }
+
         for (index, replica) in self.replicas.iter().enumerate() {
-            let (ip, port, state) = (replica.client.ip(), replica.client.hello.port, replica.state_name());
-            let (acked, lag) = (self.acked(replica), self.acks.lag(now, replica.conn()).unwrap_or(0));
-            add(
-                &format!("slave{index}"),
-                format!("ip={ip},port={port},state={state},offset={acked},lag={lag}"),
-            );
+            let ip = replica.client.ip();
+            let port = replica.client.hello.port;
+            let state = replica.state_name();
+            let acked = self.acked(replica);
+            let lag = self.acks.lag(now, replica.conn()).unwrap_or(0);
+            let fields = format!("ip={ip},port={port},state={state},offset={acked},lag={lag}");
+            add(&format!("slave{index}"), fields);
         }
-        let (history, log) = (self.history, self.log.as_ref());
-        add("master_failover_state", self.failover_state().into());
-        add("master_replid", history.id.to_string());
-        add("master_replid2", history.earlier.map_or("0".repeat(40), |past| past.id.to_string()));
+    }
+
+    /// The fields that decide a `PSYNC`: the replication IDs, their offsets, and the backlog.
+    fn history_info(&self, config: &Config, add: &mut impl FnMut(&str, String)) {
+        // `second_repl_offset` and the backlog's first byte are numbered from 1, like the offset in `PSYNC`.
+        let secondary = self.history.earlier;
+        add("master_replid", self.history.id.to_string());
+        add("master_replid2", secondary.map_or("0".repeat(40), |past| past.id.to_string()));
         add("master_repl_offset", self.offset().to_string());
-        add(
-            "second_repl_offset",
-            history.earlier.map_or("-1".into(), |past| (past.offset.0 + 1).to_string()),
-        );
+        add("second_repl_offset", secondary.map_or("-1".into(), |past| (past.offset.0 + 1).to_string()));
+
+        let log = self.log.as_ref();
         add("repl_backlog_active", u8::from(log.is_some()).to_string());
         add("repl_backlog_size", config.repl_backlog_size.to_string());
         add("repl_backlog_first_byte_offset", log.map_or(0, |log| log.start().0 + 1).to_string());
         add("repl_backlog_histlen", log.map_or(0, |log| log.len()).to_string());
-        list
     }
 
     /// Writes the reply to `ROLE`.
@@ -89,17 +104,22 @@ impl Upstream {
         let seconds_since = |then| now.since(then).as_secs().to_string();
         let state = self.link.state();
         let online = state == LinkState::Online;
+        let syncing = matches!(state, LinkState::Transfer | LinkState::Loading);
+
         add("master_link_status", if online { "up" } else { "down" }.into());
         add("master_last_io_seconds_ago", if online { seconds_since(self.last_io()) } else { "-1".into() });
-        let syncing = matches!(state, LinkState::Transfer | LinkState::Loading);
         add("master_sync_in_progress", u8::from(syncing).to_string());
+
         // A replica without a replication position reports offset 1, as in Redis (`genRedisInfoString`).
         let known = self.has_position();
         let shown = |offset: Offset| if known { offset.to_string() } else { "1".into() };
         add("slave_read_repl_offset", shown(self.read_offset()));
         add("slave_repl_offset", shown(self.offset()));
+
         if syncing {
-            let (total, read) = (self.link.snapshot_length().unwrap_or(0), self.snapshot_bytes);
+            // A diskless transfer announces no length. As in Redis, its bytes left are then negative.
+            let total = self.link.snapshot_length().unwrap_or(0);
+            let read = self.snapshot_bytes;
             let percent = if total == 0 { 0.0 } else { read as f64 * 100.0 / total as f64 };
             add("master_sync_total_bytes", total.to_string());
             add("master_sync_read_bytes", read.to_string());
@@ -107,6 +127,8 @@ impl Upstream {
             add("master_sync_perc", format!("{percent:.2}"));
             add("master_sync_last_io_seconds_ago", seconds_since(self.last_io()));
         }
+
+        // Sentinels use the downtime and the priority to decide whether this replica may be promoted.
         if !online {
             add("master_link_down_since_seconds", self.since_down.map_or("-1".into(), seconds_since));
         }

@@ -18,6 +18,7 @@ impl Replication {
                 format!("role {:?}, link {}", self.role, self.upstream.is_some()),
             ));
         }
+
         match &self.log {
             Some(log) => self.check_log(log)?,
             None if self.fanout.is_empty() => {}
@@ -28,18 +29,29 @@ impl Replication {
                 ));
             }
         }
+
+        self.check_replicas()
+    }
+
+    fn check_replicas(&self) -> Result<(), Broken> {
+        // Without a cursor, the log could drop the writes that follow a replica's snapshot.
         for replica in &self.replicas {
-            let (id, phase) = (replica.conn(), replica.attachment.phase());
-            if (phase == Phase::WaitSnapshot) == self.fanout.at(id).is_some()
-                && !replica.client.hello.rdb_only
-            {
+            let id = replica.conn();
+            let phase = replica.attachment.phase();
+            let needs_cursor = phase != Phase::WaitSnapshot;
+            let has_cursor = self.fanout.at(id).is_some();
+            if has_cursor != needs_cursor && !replica.client.hello.rdb_only {
                 return Err(Broken::new(
                     "a replica reads the log from its snapshot's start on",
                     format!("{id:?} is in phase {phase:?}, cursor {:?}", self.fanout.at(id)),
                 ));
             }
         }
-        let (cursors, online, attached) = (self.fanout.len(), self.acks.online(), self.replicas.len());
+
+        // A leftover cursor would keep the log from being trimmed, and a leftover ACK would count for `WAIT`.
+        let cursors = self.fanout.len();
+        let online = self.acks.online();
+        let attached = self.replicas.len();
         if cursors > attached || online > attached {
             return Err(Broken::new(
                 "only an attached replica has a cursor, or counts among those that acknowledge",
@@ -50,13 +62,16 @@ impl Replication {
     }
 
     fn check_log(&self, log: &Backlog) -> Result<(), Broken> {
-        let (written, applied) = (log.end().plus(self.stream.len()), self.offset());
+        // If the two differed, a partial resynchronisation would continue at the wrong byte.
+        let written = log.end().plus(self.stream.len());
+        let applied = self.offset();
         if written != applied {
             return Err(Broken::new(
                 "the log ends where this node stands",
                 format!("it ends at {written}, the node stands at {applied}"),
             ));
         }
+
         for id in self.replicas() {
             if let Some(at) = self.fanout.at(id)
                 && (at < log.start() || at > log.end())
@@ -67,10 +82,12 @@ impl Replication {
                 ));
             }
         }
-        // Unneeded blocks are dropped only at the end of the turn.
+
+        // The log is trimmed in whole blocks, and only at the end of a turn, so some excess is normal.
         let spare = log.start().plus(2 * BLOCK);
-        let read = self.fanout.needed().is_none_or(|needed| needed >= spare);
-        if read && log.len() >= log.size() + 3 * BLOCK && self.turn.is_over() {
+        let is_trimmable = self.fanout.needed().is_none_or(|needed| needed >= spare);
+        let is_oversized = log.len() >= log.size() + 3 * BLOCK;
+        if is_oversized && is_trimmable && self.turn.is_over() {
             return Err(Broken::new(
                 "the log keeps what it was told to keep and what is still to be read",
                 format!("{} bytes, told {}, needed {:?}", log.len(), log.size(), self.fanout.needed()),

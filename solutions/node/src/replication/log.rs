@@ -5,7 +5,7 @@
 //! writes in one turn cost one socket write per replica.
 
 use bytes::{Bytes, BytesMut};
-use core_types::{Args, ArgsBuf, ReplId};
+use core_types::{Args, ArgsBuf, History, ReplId};
 
 use super::{Context, Output, Replication};
 use crate::layers::offsets::{Backlog, Holder, Life, backlog_life};
@@ -96,16 +96,23 @@ impl Context<'_> {
     /// calls this again while [`Replication::wants_turn`].
     pub fn end_turn(&mut self) {
         use std::mem::take;
+
+        // These two need the host, which must carry out their outputs before the turn goes on.
         if take(&mut self.replication.turn.resume) {
             return self.ask(Output::Apply(Bytes::new()));
         }
         if take(&mut self.replication.turn.snapshot) {
             return self.start_due_snapshot();
         }
+
+        // `GETACK` follows the writes in the stream, so the acknowledgement covers them.
         if take(&mut self.replication.turn.ask) {
             self.ask_for_acks();
         }
         self.replication.flush_stream();
+
+        // An acknowledgement may unblock clients, which then write again. Feeding waits for a later call, so
+        // that their writes go out with the others.
         if take(&mut self.replication.turn.acked) {
             self.advance_failover();
             self.answer_waits();
@@ -140,39 +147,54 @@ impl Context<'_> {
 
     /// Creates, keeps or frees the backlog. The chapter's code makes the decision.
     pub(super) fn update_backlog(&mut self) {
-        let replication = &mut *self.replication;
+        let replication = &*self.replication;
         let holder = Holder {
             backlog: replication.log.is_some(),
             follows: replication.upstream.as_ref().is_some_and(|upstream| upstream.holds_history()),
             replicas: replication.replicas.len(),
             alone_since: replication.alone_since,
         };
+
+        // A replica that has not synchronised yet has no replication history to keep a backlog for.
         if replication.is_replica() && !holder.follows {
-            // This replica has not synchronised yet, so it has no replication history to keep a backlog for.
             return;
         }
+
         let ttl = self.config.repl_backlog_ttl;
         match backlog_life(self.now, ttl, &holder, &replication.history, || ReplId::random(self.rng)) {
             Life::AsItIs => {}
-            Life::Begin(history) => {
-                replication.flush_stream();
-                replication.log = Some(Backlog::new(self.config.repl_backlog_size, replication.offset()));
-                if std::mem::replace(&mut replication.history, history) != history {
-                    let (id, none) = (history.id, "0".repeat(40));
-                    self.notice(format!(
-                        "Replication backlog created, my new replication IDs are '{id}' and '{none}'"
-                    ));
-                }
-            }
-            Life::Forget(history) => {
-                replication.flush_stream();
-                replication.history = history;
-                replication.log = None;
-                let seconds = ttl.as_secs();
-                self.notice(format!(
-                    "Replication backlog freed after {seconds} seconds without connected replicas."
-                ));
-            }
+            Life::Begin(history) => self.create_backlog(history),
+            Life::Forget(history) => self.free_backlog(history),
         }
+    }
+
+    /// Starts an empty backlog at the current offset, under the replication IDs in `history`.
+    fn create_backlog(&mut self, history: History) {
+        // Buffered bytes already count in the offset. In the new log they would be counted a second time.
+        let replication = &mut *self.replication;
+        replication.flush_stream();
+        replication.log = Some(Backlog::new(self.config.repl_backlog_size, replication.offset()));
+
+        // A replica keeps its master's ID, so only a master has new IDs to report.
+        let previous = std::mem::replace(&mut replication.history, history);
+        if previous != history {
+            let id = history.id;
+            let none = "0".repeat(40);
+            self.notice(format!(
+                "Replication backlog created, my new replication IDs are '{id}' and '{none}'"
+            ));
+        }
+    }
+
+    /// Frees the backlog, and takes the replication IDs in `history`.
+    fn free_backlog(&mut self, history: History) {
+        // Without a backlog, writes no longer advance the offset. Under the old ID, a returning replica would
+        // seem to be up to date although it has missed them.
+        self.replication.flush_stream();
+        self.replication.history = history;
+        self.replication.log = None;
+
+        let seconds = self.config.repl_backlog_ttl.as_secs();
+        self.notice(format!("Replication backlog freed after {seconds} seconds without connected replicas."));
     }
 }

@@ -31,6 +31,33 @@ impl Replication {
     pub fn reset_sync_counts(&mut self) {
         self.syncs = SyncCounts::default();
     }
+
+    /// Checks whether this client may become a replica now. The error is the reply.
+    fn admit_replica(&self, client: &Client) -> Result<(), String> {
+        accepts(&self.role, self.link_is_online(), self.is_failing_over())
+            .map_err(|refusal| refusal.to_string())?;
+
+        // The replica would mistake an earlier command's reply for the start of the synchronisation.
+        if client.has_output {
+            return Err("ERR SYNC and PSYNC are invalid with pending output".into());
+        }
+
+        // Redis never writes a filtered snapshot to disk, where it would replace the complete one. Without a
+        // file it does not know the length in advance, so the replica must accept an EOF delimiter.
+        if client.hello.filtered && !client.hello.eof {
+            return Err("ERR Filtered replica requires EOF capability".into());
+        }
+        Ok(())
+    }
+
+    /// Decides whether the sender of `PSYNC id offset` can continue from the backlog.
+    fn psync_verdict(&self, id: &[u8], offset: i64) -> Verdict {
+        let window = self.log.as_ref().map(|log| log.window());
+        match checked_request(&self.history, self.offset(), id, offset) {
+            Ok((id, wanted)) => psync(&self.history, window, id, wanted),
+            Err(why) => Verdict::Full(why),
+        }
+    }
 }
 
 /// Turns any client's `PSYNC id offset` into a request that a real replica could send, and that gets the same
@@ -64,40 +91,35 @@ impl Context<'_> {
     /// # Errors
     /// The error reply, if the client is refused.
     pub fn attach_replica(&mut self, client: Client, args: Args<'_>) -> Result<(), String> {
-        if args.len() > 3 && args.is(3, "FAILOVER") {
+        // In a `FAILOVER`, the client is our master. We are promoted first, and then answer as its master.
+        let is_failover = args.len() > 3 && args.is(3, "FAILOVER");
+        if is_failover {
             self.accept_failover(&client, args)?;
         }
-        let replication = &*self.replication;
-        accepts(&replication.role, replication.link_is_online(), replication.is_failing_over())
-            .map_err(|refusal| refusal.to_string())?;
-        if client.has_output {
-            return Err("ERR SYNC and PSYNC are invalid with pending output".into());
-        }
-        if client.hello.filtered && !client.hello.eof {
-            return Err("ERR Filtered replica requires EOF capability".into());
-        }
+
+        self.replication.admit_replica(&client)?;
         let name = client.name();
         self.notice(format!("Replica {name} asks for synchronization"));
-        if args.len() == 1 {
-            // The old `SYNC` has no offset, so it always needs a snapshot.
+
+        // The old `SYNC` has no offset, so it always needs a snapshot.
+        let is_old_sync = args.len() == 1;
+        if is_old_sync {
             self.attach_for_snapshot(client, true);
             return Ok(());
         }
+
+        let id = &args[1];
         let Some(offset) = parse_integer(&args[2]) else {
             self.warn(format!("Replica {name} asks for synchronization but with a wrong offset"));
             return Err(NO_INTEGER.into());
         };
+
+        // This turn's writes already count in our offset, so the backlog must have them before we decide.
         self.replication.flush_stream();
-        let window = self.replication.log.as_ref().map(|log| log.window());
-        let history = &self.replication.history;
-        let verdict = match checked_request(history, self.replication.offset(), &args[1], offset) {
-            Ok((id, wanted)) => psync(history, window, id, wanted),
-            Err(why) => Verdict::Full(why),
-        };
-        match verdict {
+        match self.replication.psync_verdict(id, offset) {
             Verdict::Continue { from } => self.attach_at(client, from, offset),
             Verdict::Full(why) => {
-                self.log_full_resync_reason(&name, &args[1], offset, why);
+                self.log_full_resync_reason(&name, id, offset, why);
                 self.replication.syncs.refused += u64::from(why.failed());
                 self.attach_for_snapshot(client, false);
             }
@@ -109,18 +131,23 @@ impl Context<'_> {
     fn attach_at(&mut self, client: Client, from: Offset, asked: i64) {
         self.replication.syncs.partial += 1;
         self.ask(Output::ReplicaContinues);
-        let (name, behind) = (client.name(), self.replication.offset().since(from));
+        let name = client.name();
+        let behind = self.replication.offset().since(from);
         self.notice(format!(
             "Partial resynchronization request from {name} accepted. Sending {behind} bytes of backlog starting from \
              offset {asked}."
         ));
+
         // A replica without PSYNC2 does not expect an ID here.
         let answer = match client.hello.psync2 {
             true => format!("+CONTINUE {}\r\n", self.replication.history.id),
             false => "+CONTINUE\r\n".to_string(),
         };
+
         self.replication.fanout.attach(client.conn, from);
         self.replication.acks.attach(self.now, client.conn);
+
+        // The queue is sent before the log, so `+CONTINUE` precedes the first byte of the stream.
         let mut replica = Replica::new(client, Attachment::resumed(), self.now);
         replica.queue.push_back(Bytes::from(answer));
         self.add_replica(replica);
@@ -170,7 +197,8 @@ impl Context<'_> {
         let history = self.replication.history;
         let earlier = history.earlier.map_or("0".repeat(40), |past| past.id.to_string());
         let refused = "Partial resynchronization not accepted:";
-        self.notice(match why {
+
+        let reason = match why {
             Why::Asked => format!("Full resync requested by replica {name}"),
             Why::OtherHistory => format!(
                 "{refused} Replication ID mismatch (Replica asked for '{}', my replication IDs are '{}' and \
@@ -185,7 +213,10 @@ impl Context<'_> {
             Why::NoBacklog | Why::Forgotten | Why::Future => format!(
                 "Unable to partial resync with replica {name} for lack of backlog (Replica request was: {offset})."
             ),
-        });
+        };
+        self.notice(reason);
+
+        // A replica that only lags is normal. One that is ahead has bytes that this node lacks.
         if why == Why::Future {
             self.warn(format!(
                 "Warning: replica {name} tried to PSYNC with an offset that is greater than the master replication \

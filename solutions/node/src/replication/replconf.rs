@@ -43,39 +43,42 @@ impl Hello {
     /// # Errors
     /// The reply to a malformed value.
     pub fn replconf(&mut self, args: Args<'_>) -> Result<Replconf, String> {
+        // The command's name is followed by pairs, so an even count means that a value is missing.
         if args.len().is_multiple_of(2) {
             return Err("ERR syntax error".into());
         }
+
         for index in (1..args.len()).step_by(2) {
+            let option = &args[index];
             let value = &args[index + 1];
-            match args[index].to_ascii_lowercase().as_slice() {
+            match option.to_ascii_lowercase().as_slice() {
+                // The connection shows only the replica's source address, but sentinels need the one at which
+                // it listens.
                 b"listening-port" => {
-                    self.port = u16::try_from(parse_integer(value).ok_or(NO_INTEGER)?).unwrap_or(0);
+                    let port = parse_integer(value).ok_or(NO_INTEGER)?;
+                    self.port = u16::try_from(port).unwrap_or(0);
                 }
-                // The limit is the longest DNS name (`replconfCommand` in Redis's `replication.c`).
-                b"ip-address" if value.len() > 255 => {
-                    let length = value.len();
-                    return Err(format!(
-                        "ERR REPLCONF ip-address provided by replica instance is too long: {length} bytes"
-                    ));
-                }
-                b"ip-address" => self.ip = Some(String::from_utf8_lossy(value).into_owned()),
+                b"ip-address" => self.ip = Some(parse_announced_ip(value)?),
+
+                // Unknown capabilities are ignored, so that a newer replica can follow an older master.
                 b"capa" => {
-                    self.eof |= args.is(index + 1, "eof");
-                    self.psync2 |= args.is(index + 1, "psync2");
+                    self.eof |= value.eq_ignore_ascii_case(b"eof");
+                    self.psync2 |= value.eq_ignore_ascii_case(b"psync2");
                 }
-                b"ack" => {
-                    return Ok(Replconf::Ack(
-                        parse_integer(value).map(|offset| Offset(offset.max(0) as u64)),
-                    ));
-                }
-                b"getack" => return Ok(Replconf::GetAck),
+
+                // These two come from tools such as `redis-cli --rdb`, which only download a snapshot.
                 b"rdb-only" => match parse_integer(value).ok_or(NO_INTEGER)? {
                     flag @ 0..=1 => self.rdb_only = flag == 1,
                     _ => return Err("ERR value is out of range, value must between 0 and 1".into()),
                 },
                 b"rdb-filter-only" => self.filter(value)?,
-                _ => return Ok(Replconf::Unknown(String::from_utf8_lossy(&args[index]).into_owned())),
+
+                b"ack" => {
+                    let offset = parse_integer(value).map(|offset| Offset(offset.max(0) as u64));
+                    return Ok(Replconf::Ack(offset));
+                }
+                b"getack" => return Ok(Replconf::GetAck),
+                _ => return Ok(Replconf::Unknown(String::from_utf8_lossy(option).into_owned())),
             }
         }
         Ok(Replconf::Options)
@@ -92,6 +95,18 @@ impl Hello {
             None => Ok(()),
         }
     }
+}
+
+/// The value of `ip-address`, which may also be a host name. The error is the reply.
+fn parse_announced_ip(value: &[u8]) -> Result<String, String> {
+    // The limit is the longest DNS name (`replconfCommand` in Redis's `replication.c`).
+    let length = value.len();
+    if length > 255 {
+        return Err(format!(
+            "ERR REPLCONF ip-address provided by replica instance is too long: {length} bytes"
+        ));
+    }
+    Ok(String::from_utf8_lossy(value).into_owned())
 }
 
 /// A client that requests the replication stream.

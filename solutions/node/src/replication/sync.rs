@@ -68,21 +68,24 @@ impl Context<'_> {
         let Some(Position { id, offset }) = upstream.incoming.filter(|_| upstream.pairing.has_synced) else {
             return false;
         };
+
+        // A refusal only gives the sentinels time to promote this replica, so it is useless if they cannot.
         let is_promotable = upstream.priority(self.config) > 0;
+
         // A replica that was locked out or long gone may have missed the deletion of its keys. Our own
         // refusal also ends a connection, so this is decided only once.
         let is_long_gone = upstream.since_down.is_none_or(|at| self.now.since(at) >= RESTART_WINDOW);
         let is_stale = upstream.pairing.refused_at.is_none() && (upstream.pairing.has_failed || is_long_gone);
+
         // The keys of a writable replica may be its own.
         if !is_promotable || is_stale || !self.config.replica_read_only {
             return false;
         }
+
+        // The time counts from the first refusal, or each reconnection would extend it.
+        let refused_at = *upstream.pairing.refused_at.get_or_insert(self.now);
         let snapshot = Dataset { history: Some(History::new(id)), offset, keys: loaded_keys };
-        refuses_snapshot(
-            &snapshot,
-            &own,
-            self.now.since(*upstream.pairing.refused_at.get_or_insert(self.now)),
-        )
+        refuses_snapshot(&snapshot, &own, self.now.since(refused_at))
     }
 
     /// Handles the result of [`Output::FinishLoad`]: an error, or the database that the stream has selected.

@@ -100,40 +100,63 @@ impl Node {
     /// If saving the old values would cost too much, the commands get a dry run instead. A dry run misses
     /// only errors that depend on the data, and such an error means that the replica had already diverged.
     fn apply_transaction(&mut self, commands: &[(Handling, ArgsBuf)]) -> Result<(), ApplyError> {
-        let steps = commands.iter().map(|(handling, command)| self.decode_step(*handling, command.as_args()));
-        let steps: Vec<Step<'_>> = steps.collect::<Result<_, _>>()?;
+        // All commands are decoded first, so that an unknown one halts the replica before anything changes.
+        let steps = commands
+            .iter()
+            .map(|(handling, command)| self.decode_step(*handling, command.as_args()))
+            .collect::<Result<Vec<_>, _>>()?;
+
+        // As in Redis, a command that is rejected before it runs discards its whole transaction.
         let mut has_memory = true;
         for step in &steps {
             has_memory &= self.admit_step(step)?;
         }
         if !has_memory {
-            // As in Redis, a command that is rejected before it runs discards its whole transaction.
             return Ok(());
         }
+
+        // A halted replica still serves reads, which must not see half of a transaction.
         let undo = self.save_keys(&steps);
         if undo.is_none() {
-            let mut scratch = self.keyspace.empty_like();
-            for step in &steps {
-                if let Action::Write(write) = &step.action {
-                    write.dry_run(&mut scratch, step.db, self.now, step.args)?;
-                }
+            self.dry_run(&steps)?;
+        }
+        self.apply_or_undo(&steps, undo)
+    }
+
+    /// Runs the writes on an empty data set, to find the errors that do not depend on the data.
+    fn dry_run(&self, steps: &[Step<'_>]) -> Result<(), ApplyError> {
+        let mut scratch = self.keyspace.empty_like();
+        for step in steps {
+            if let Action::Write(write) = &step.action {
+                write.dry_run(&mut scratch, step.db, self.now, step.args)?;
             }
         }
-        let events = self.listeners.events.len();
+        Ok(())
+    }
+
+    /// Applies the commands as one atomic unit. If one of them fails, restores the keys in `undo`.
+    fn apply_or_undo(&mut self, steps: &[Step<'_>], undo: Option<Undo<'_>>) -> Result<(), ApplyError> {
+        let events_before = self.listeners.events.len();
         self.propagation.begin_unit();
+
         // Messages and changes to libraries cannot be undone, but they cannot fail either, so they go last.
         let goes_last =
             |step: &&Step<'_>| matches!(step.action, Action::Publish { .. } | Action::Functions(_));
         let first = steps.iter().filter(|step| !goes_last(step));
-        let applied = first.chain(steps.iter().filter(goes_last)).try_for_each(|step| self.apply(step));
+        let last = steps.iter().filter(goes_last);
+        let applied = first.chain(last).try_for_each(|step| self.apply(step));
+
         if applied.is_ok() {
             self.end_unit();
-            steps.iter().for_each(|step| self.show_step(step));
+            for step in steps {
+                self.show_step(step);
+            }
         } else {
+            // Neither the append-only file nor a subscriber may learn of a change that is undone.
             self.propagation.discard_unit();
             if let Some(undo) = undo {
                 undo.restore(&mut self.keyspace);
-                self.listeners.events.truncate(events);
+                self.listeners.events.truncate(events_before);
             }
         }
         applied

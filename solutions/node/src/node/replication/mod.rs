@@ -65,26 +65,24 @@ impl Node {
         }
     }
 
+    /// Carries out one output of the state machine.
     fn do_for_replication(&mut self, output: Output) {
         match output {
             Output::Log { level, text, as_replica } => self.log_as(as_replica, level, text),
+
+            // Our replicas.
             Output::Send(replica, bytes) => self.send_raw(replica, &bytes),
             Output::Close(replica) => self.close(replica),
             Output::Abort(replica) => self.drop_now(replica),
-            Output::BeginSnapshot => {
-                let is_disk_backed = self.replication.is_snapshot_disk_backed();
-                self.in_persistence(|context| context.begin_replica_job(is_disk_backed));
-                // Take the first step now. For a small data set, that completes the snapshot.
-                self.advance_job();
-                self.repeat_migrations();
-                self.replicate_migrations();
-            }
+            Output::BeginSnapshot => self.begin_replica_snapshot(),
             Output::ReplicaContinues => self.repeat_migrations(),
             Output::EmptySnapshot(replica) => {
                 let with_libraries = self.replication.wants_libraries(replica);
                 let snapshot = self.in_persistence(|context| context.empty_snapshot(with_libraries));
                 self.in_replication(|context| context.empty_snapshot(replica, snapshot.into()));
             }
+
+            // The link to our master.
             Output::Connect(to) => self.replication_host.master = Some(self.connect(to, Kind::MasterLink)),
             Output::SendToMaster(bytes) => {
                 if let Some(master) = self.replication_host.master {
@@ -96,6 +94,8 @@ impl Node {
                     self.close(master);
                 }
             }
+
+            // Our master's snapshot and stream.
             Output::BeginLoad => self.begin_master_load(),
             Output::Load(bytes) => self.load_from_master(bytes),
             Output::FinishLoad => self.finish_master_load(),
@@ -110,6 +110,8 @@ impl Node {
                     self.apply_batch(batch);
                 }
             }
+
+            // Clients that wait for replication.
             Output::AnswerWait(client, count) => {
                 self.answer_waiting(client, |reply| reply.integer(count as i64));
             }
@@ -119,6 +121,8 @@ impl Node {
             }
             Output::UnblockClients => self.disconnect_blocked(),
             Output::ResumeWrites => self.release_postponed(),
+
+            // `CONFIG REWRITE` must save the new role, or a restart would undo a failover.
             Output::RoleChanged => {
                 self.config.replicaof = match self.replication.role() {
                     Role::Master => None,
@@ -127,6 +131,19 @@ impl Node {
             }
             Output::CompletenessChanged => _ = self.in_cluster(|context| context.configure()),
         }
+    }
+
+    /// Starts a snapshot for the replicas that wait for one.
+    fn begin_replica_snapshot(&mut self) {
+        let is_disk_backed = self.replication.is_snapshot_disk_backed();
+        self.in_persistence(|context| context.begin_replica_job(is_disk_backed));
+
+        // Take the first step now. For a small data set, that completes the snapshot.
+        self.advance_job();
+
+        // These replicas get the stream only from here on, so they have missed the earlier migration states.
+        self.repeat_migrations();
+        self.replicate_migrations();
     }
 
     /// Handles an established connection, if it is the link to our master.
