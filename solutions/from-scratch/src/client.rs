@@ -99,18 +99,21 @@ impl Client {
             if self.owners[slot].is_none() {
                 self.reload_table().await;
             }
+
             let outcome = self.route(slot, command).await;
             if outcome.is_err() {
                 // The owner may be dead, and a dead node never sends MOVED. Forgetting it forces a reload,
                 // either for the next attempt or for the next command.
                 self.owners[slot] = None;
             }
+
             match outcome {
                 Err(Failure::Retryable(error)) if Instant::now() < deadline => {
                     eprintln!("retrying: {error:#}")
                 }
                 outcome => return outcome,
             }
+
             // An election takes seconds, and asking more often would only add load.
             sleep(self.args.period).await;
         }
@@ -121,9 +124,11 @@ impl Client {
         let mut node =
             self.owners[slot].context("the slot has no known owner").map_err(Failure::Retryable)?;
         let mut asking = false;
+
         for _ in 0..MAX_HOPS {
             let reply = self.send(node, asking, command).await?;
             let Frame::Error(error) = &reply else { return Ok(reply) };
+
             match (error.split(' ').next(), redirection_target(error, node)) {
                 (Some("MOVED"), Some(owner)) => {
                     // Slots rarely move alone, so we take the whole table from the node that knows better. If
@@ -138,6 +143,8 @@ impl Client {
             }
             eprintln!("following {error}");
         }
+
+        // Nodes that disagree about a slot soon agree again, so a later attempt may succeed.
         Err(Failure::Retryable(anyhow!("too many redirections")))
     }
 
@@ -145,8 +152,10 @@ impl Client {
     async fn send(&mut self, node: SocketAddr, asking: bool, command: &[&str]) -> Result<Frame, Failure> {
         let mut connection = self.connect(node).await.map_err(Failure::Retryable)?;
         if asking {
+            // The target does not own the slot yet, so without ASKING it would send us back with MOVED.
             self.call(&mut connection, &["ASKING"]).await.map_err(Failure::Retryable)?;
         }
+
         // Even SET is unsafe to repeat, because another client may have written the key in between.
         let is_read = command[0].eq_ignore_ascii_case("GET");
         match self.call(&mut connection, command).await {
@@ -180,12 +189,14 @@ impl Client {
         let reply = self.call(&mut connection, &["CLUSTER", "SLOTS"]).await?;
         self.idle.insert(node, connection);
         ensure!(!reply.elements().is_empty(), "the reply is {reply}");
+
         for range in reply.elements() {
             let [Frame::Integer(first), Frame::Integer(last), shard @ ..] = range.elements() else {
                 bail!("{range} is not a slot range");
             };
             let owner = shard.first().and_then(|master| node_address(master, node));
             self.owners.get_mut(*first as usize..=*last as usize).context("invalid slot range")?.fill(owner);
+
             // The seed node may be the next to die, so we remember all the others, including replicas.
             for address in shard.iter().filter_map(|entry| node_address(entry, node)) {
                 if !self.nodes.contains(&address) {

@@ -39,8 +39,11 @@ async fn main() -> Result<()> {
     let listener = TcpListener::bind(("127.0.0.1", args.port))
         .await
         .with_context(|| format!("cannot listen on port {}", args.port))?;
-    let (keys, period) = (Arc::default(), args.period);
+
+    let keys = Arc::default();
+    let period = args.period;
     tokio::spawn(Replica { args, keys: Arc::clone(&keys), id: None, offset: 0 }.run());
+
     loop {
         match listener.accept().await {
             Ok((stream, _)) => _ = tokio::spawn(serve(Connection::new(stream), Arc::clone(&keys))),
@@ -111,15 +114,18 @@ impl Replica {
 
     /// Asks for the first byte that we lack. The master decides whether we need a snapshot instead.
     async fn synchronise(&mut self, link: &mut Connection) -> Result<()> {
+        // Our offset counts the bytes that we have, but PSYNC names a byte, counting from 1.
         let psync = match &self.id {
             Some(id) => Frame::strings(&["PSYNC", id, &(self.offset + 1).to_string()]),
             None => Frame::strings(&["PSYNC", "?", "-1"]),
         };
         link.write_frame(&psync).await?;
+
         let reply = read_nonempty_line(link).await?;
         match reply.split(' ').collect::<Vec<_>>()[..] {
             ["+FULLRESYNC", id, offset] => {
                 let offset = offset.parse().context("+FULLRESYNC has an invalid offset")?;
+
                 // Nothing changes until the whole snapshot is here. If we took the ID first and the transfer
                 // failed, the next PSYNC would claim data that we never received.
                 let snapshot = receive_snapshot(link).await?;
@@ -142,6 +148,7 @@ impl Replica {
         let mut batch = Batch::default();
         let mut heartbeat = interval(self.args.period);
         let mut last_heard = Instant::now();
+
         loop {
             tokio::select! {
                 received = link.read_command() => {
@@ -153,6 +160,7 @@ impl Replica {
                         self.commit(mem::take(&mut batch), link).await?;
                     }
                 }
+                // The master drops a replica that it does not hear from, so we acknowledge even when idle.
                 _ = heartbeat.tick() => self.acknowledge(link).await?,
                 () = sleep_until(last_heard + LINK_TIMEOUT) => bail!("the master is silent"),
             }
@@ -169,6 +177,7 @@ impl Replica {
             };
         }
         drop(keys);
+
         self.offset += batch.length;
         // A client is blocked in WAIT, and should not have to wait for our next heartbeat.
         if batch.needs_ack {
@@ -207,12 +216,14 @@ impl Batch {
                 let new = increment(old).context("cannot apply INCR to this value")?;
                 self.changes.insert(key.clone(), Some(new));
             }
+
             ("MULTI", []) => self.in_transaction = true,
             ("EXEC", []) => self.in_transaction = false,
             ("REPLCONF", [option, ..]) => self.needs_ack |= option.eq_ignore_ascii_case(b"GETACK"),
             ("SELECT", [database]) if database == "0" => {}
             // Sentinels publish their hellos on the master, which passes them on to its replicas.
             ("PING" | "PUBLISH", _) => {}
+
             // If we skipped the command, we would acknowledge a write that we do not have.
             (name, arguments) => bail!("cannot apply {name} {:.60}", Frame::strings(arguments).to_string()),
         }

@@ -118,6 +118,7 @@ impl Sentinel {
             }
             _ => (words[0].to_owned(), &words[1..]),
         };
+
         match (command.to_lowercase().as_str(), arguments) {
             ("ping", []) => Ok(Frame::Simple("PONG".into())),
             ("publish", [HELLO_CHANNEL, hello]) => self.receive_hello(hello).map(|()| Frame::Integer(1)),
@@ -226,17 +227,26 @@ impl Sentinel {
         let [ip, port, id, epoch, name, master_ip, master_port, config_epoch] = fields[..] else {
             bail!("a hello has eight fields");
         };
+
+        // Our own hello comes back on the channel. If we recorded it, we would count ourselves twice.
         if id == self.args.id || name != self.args.name {
             return Ok(());
         }
-        let (peer, id, epoch) = (parse_address(ip, port)?, parse_id(id)?, epoch.parse::<Epoch>()?);
+
+        // Everything is parsed before the state changes, so a malformed hello has no effect.
+        let peer = parse_address(ip, port)?;
+        let peer_id = parse_id(id)?;
+        let epoch: Epoch = epoch.parse()?;
         let config = Config { master: parse_address(master_ip, master_port)?, epoch: config_epoch.parse()? };
+
         self.update(|state| {
             // A sentinel that returns with a new ID replaces its old entry, or its vote would count twice.
-            state.sentinels.retain(|known_id, address| known_id == id || *address != peer);
-            if state.sentinels.insert(id.into(), peer).is_none() {
+            state.sentinels.retain(|known_id, address| known_id == peer_id || *address != peer);
+            if state.sentinels.insert(peer_id.into(), peer).is_none() {
                 eprintln!("found the sentinel {peer}");
             }
+
+            // If our epoch lagged, we would ask for votes in one in which the others have already voted.
             state.current_epoch = state.current_epoch.max(epoch);
             state.adopt(config);
         });
@@ -291,6 +301,7 @@ impl Sentinel {
 
     /// One attempt. Each step is repeated until it succeeds, so the caller sets a timeout.
     async fn fail_over(self: &Arc<Self>, old: Config, epoch: Epoch) -> Result<Config> {
+        // A request or its reply may be lost. Asking again is safe, because a voter only repeats its vote.
         while !self.is_elected(old.master, epoch) {
             self.ask_sentinels(old.master, epoch, &self.args.id);
             sleep(self.args.period).await;
@@ -469,6 +480,8 @@ impl State {
         writeln!(file, "vote {} {}", self.leader, self.leader_epoch)?;
         self.nodes.iter().try_for_each(|node| writeln!(file, "node {node}"))?;
         self.sentinels.iter().try_for_each(|(id, peer)| writeln!(file, "sentinel {id} {peer}"))?;
+
+        // The contents must be durable before the rename, or a power failure could leave an empty file.
         file.sync_all()?;
         fs::rename(temporary, path)?;
         if cfg!(unix) {
@@ -488,9 +501,13 @@ impl State {
             nodes: HashSet::from([args.master]),
             sentinels: HashMap::new(),
         };
+
         if !args.state.try_exists()? {
             return Ok(state);
         }
+
+        // The file overrides `--master`, which is out of date after a failover. It also restores our vote, or
+        // we could vote a second time in the same epoch.
         for line in fs::read_to_string(&args.state)?.lines() {
             match line.split(' ').collect::<Vec<_>>()[..] {
                 ["master", node, epoch] => {
