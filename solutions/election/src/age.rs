@@ -6,7 +6,6 @@
 
 use core_types::Millis;
 
-// ANCHOR: link
 /// A replica's link to its master.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MasterLink {
@@ -34,7 +33,6 @@ pub struct Validity {
     /// `cluster-replica-validity-factor`; 0 accepts data of any age.
     pub factor: u64,
 }
-// ANCHOR_END: link
 
 /// Whether this replica's data is too old for it to start an election.
 ///

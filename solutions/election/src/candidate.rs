@@ -18,7 +18,6 @@ use core_types::{Epoch, Millis, NodeId};
 
 use crate::rank::RANK_DELAY;
 
-// ANCHOR: view
 /// The state of a manual failover.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum ByHand {
@@ -55,9 +54,7 @@ pub struct View {
     /// `cluster-node-timeout`
     pub node_timeout: Millis,
 }
-// ANCHOR_END: view
 
-// ANCHOR: act
 /// What the node has to do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Act {
@@ -100,7 +97,6 @@ pub enum Reason {
     /// The replica does not have enough votes yet.
     Votes,
 }
-// ANCHOR_END: act
 
 /// The text that follows "Currently unable to failover: " in Redis's log.
 impl std::fmt::Display for Reason {

@@ -25,7 +25,6 @@ pub const TIMEOUT: Millis = Millis(5000);
 /// while the replica can still win (`CLUSTER_MF_PAUSE_MULT`).
 pub const PAUSE_FACTOR: u64 = 2;
 
-// ANCHOR: order
 /// The three forms of the command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Way {
@@ -72,7 +71,6 @@ pub enum Start {
     /// The replica takes a new epoch without a vote, and takes over.
     TakeOver,
 }
-// ANCHOR_END: order
 
 /// The error text for the client, after "ERR ".
 impl std::fmt::Display for Impossible {
@@ -102,7 +100,6 @@ pub fn begin(way: Way, master: Master) -> Result<Start, Impossible> {
     // </exercise>
 }
 
-// ANCHOR: manual
 /// A manual failover, as the replica sees it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Manual {
@@ -113,7 +110,6 @@ pub struct Manual {
     /// The replica may start an election.
     pub ready: bool,
 }
-// ANCHOR_END: manual
 
 impl Manual {
     /// Starts a manual failover, which times out after [`TIMEOUT`]. With `FORCE` it is ready at once.
@@ -156,7 +152,6 @@ impl Manual {
     }
 }
 
-// ANCHOR: pause
 /// A manual failover, as the master sees it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Pause {
@@ -168,7 +163,6 @@ pub struct Pause {
     /// Client writes resume at this time, even if the master has not aborted the failover.
     pub writes_until: Millis,
 }
-// ANCHOR_END: pause
 
 /// Handles a request to pause (`MFSTART`). A master accepts the request only from its own replicas. The
 /// failover times out after [`TIMEOUT`], and writes pause for [`PAUSE_FACTOR`] × [`TIMEOUT`].

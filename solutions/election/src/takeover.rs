@@ -5,7 +5,6 @@
 
 use core_types::{Epoch, SlotSet};
 
-// ANCHOR: step
 /// One step of a promotion.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Step {
@@ -20,7 +19,6 @@ pub enum Step {
     /// Broadcast the new configuration in a PONG, without waiting for the next heartbeat.
     TellAll,
 }
-// ANCHOR_END: step
 
 /// Returns the steps by which a replica replaces its master, in order.
 ///

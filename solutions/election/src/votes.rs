@@ -63,7 +63,6 @@ pub fn last_used(voted: Epoch, won: Epoch) -> Epoch {
     voted.max(won)
 }
 
-// ANCHOR: answer
 /// The voter's decision.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Answer {
@@ -108,7 +107,6 @@ pub enum Refusal {
         asked: Epoch,
     },
 }
-// ANCHOR_END: answer
 
 /// The text that follows "Failover auth denied to <id>: " in Redis's log.
 impl fmt::Display for Refusal {
@@ -176,7 +174,6 @@ pub fn answer(
     // </exercise>
 }
 
-// ANCHOR: steps
 /// One step in handling a vote request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Step {
@@ -189,7 +186,6 @@ pub enum Step {
     /// Send the vote.
     Send(Epoch),
 }
-// ANCHOR_END: steps
 
 /// Returns the voter's steps, in order, for a request with epoch `heard`. `current` is the voter's current
 /// epoch before the request, and `answer` is the voter's decision.

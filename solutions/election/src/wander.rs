@@ -9,7 +9,6 @@ use core_types::{Millis, NodeId};
 /// time to announce their new master (`CLUSTER_SLAVE_MIGRATION_DELAY` in Redis's `cluster.h`).
 pub const ORPHAN_DELAY: Millis = Millis(5000);
 
-// ANCHOR: shard
 /// A master and its replicas, as a node sees them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Shard {
@@ -53,7 +52,6 @@ pub struct MigrationCandidate {
     /// The cluster is up, as this node sees it. No replica migrates while the cluster is down.
     pub serving: bool,
 }
-// ANCHOR_END: shard
 
 /// The earlier name of [`MigrationCandidate`].
 pub type Wanderer = MigrationCandidate;

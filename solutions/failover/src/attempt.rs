@@ -6,7 +6,6 @@ use core_types::{Millis, Periods, Rng};
 /// moment (`SENTINEL_MAX_DESYNC` in Redis's `sentinel.c`).
 pub const MAX_DESYNC: Millis = Millis(1000);
 
-// ANCHOR: attempt
 /// The settings that decide when an attempt may begin and how long it may take.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Timing {
@@ -23,7 +22,6 @@ pub struct Attempt {
     /// future. `None`: no attempt yet.
     pub at: Option<Millis>,
 }
-// ANCHOR_END: attempt
 
 impl Attempt {
     /// Records that this sentinel has started an attempt, or has voted in another sentinel's attempt. Either

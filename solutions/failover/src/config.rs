@@ -2,7 +2,6 @@
 
 use core_types::{Endpoint, Epoch, Millis};
 
-// ANCHOR: claim
 /// The configuration of a master that a sentinel advertises in its hellos.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AdvertisedConfig {
@@ -11,7 +10,6 @@ pub struct AdvertisedConfig {
     /// The epoch of the failover that promoted this master.
     pub epoch: Epoch,
 }
-// ANCHOR_END: claim
 
 /// An alias of [`AdvertisedConfig`], kept for existing answers.
 pub type Claim = AdvertisedConfig;
@@ -24,7 +22,6 @@ pub fn newer(ours: &AdvertisedConfig, theirs: &AdvertisedConfig) -> bool {
     // </exercise>
 }
 
-// ANCHOR: reported
 /// The role reported by an instance that is a replica in our configuration.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Reported {
@@ -52,9 +49,7 @@ pub enum Correction {
     /// The instance follows another master: point it to our master (`+fix-slave-config`).
     Fix,
 }
-// ANCHOR_END: reported
 
-// ANCHOR: standing
 /// The sentinel's own state and settings, for [`correction`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Standing {
@@ -71,7 +66,6 @@ pub struct Standing {
     /// Time between two hellos.
     pub hello_period: Millis,
 }
-// ANCHOR_END: standing
 
 /// Decides whether to correct an instance that is a replica in our configuration.
 ///

@@ -2,7 +2,6 @@
 
 use core_types::{Millis, Periods};
 
-// ANCHOR: rewire
 /// The reconfiguration state of one of the other replicas.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Reconfiguration {
@@ -24,7 +23,6 @@ pub struct ReconfigurationStep {
     /// The replica's link to its current master is up.
     pub link_up: bool,
 }
-// ANCHOR_END: rewire
 
 /// An alias of [`Reconfiguration`], kept for existing answers.
 pub type Rewire = Reconfiguration;

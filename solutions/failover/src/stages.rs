@@ -15,7 +15,6 @@ use core_types::{Epoch, Millis};
 
 use crate::attempt::Timing;
 
-// ANCHOR: stage
 /// The stages of a failover.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Stage {
@@ -77,7 +76,6 @@ pub enum Act {
     /// Abort: the replica did not become a master in time (`-failover-abort-slave-timeout`).
     ReplicaTimeout,
 }
-// ANCHOR_END: stage
 
 // ANCHOR: failover
 /// One failover of one master that this sentinel leads, or wants to lead.

@@ -13,7 +13,6 @@ pub const HEADER: usize = 2256;
 /// The length of one gossip entry, in bytes.
 pub const ENTRY: usize = 104;
 
-// ANCHOR: plan
 /// The parameters of a cluster whose traffic is estimated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Plan {
@@ -26,7 +25,6 @@ pub struct Plan {
     /// The node timeout.
     pub timeout: Millis,
 }
-// ANCHOR_END: plan
 
 impl Plan {
     /// A cluster in which no node is suspected, so that heartbeats have their usual length.

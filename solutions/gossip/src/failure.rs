@@ -9,7 +9,6 @@ use core_types::Millis;
 /// (`CLUSTER_FAIL_UNDO_TIME_MULT` in Redis's `cluster.h`).
 pub const UNDO_AFTER: u64 = 2;
 
-// ANCHOR: opinion
 /// What this node knows about a member that another master has just reported as failing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Opinion {
@@ -24,7 +23,6 @@ pub struct Opinion {
     /// The member is flagged `FAIL` already. That flag replaces `PFAIL`, so `suspected` is false.
     pub already: bool,
 }
-// ANCHOR_END: opinion
 
 /// Whether this node now flags the member `FAIL` and broadcasts that (`markNodeAsFailingIfNeeded` in Redis's
 /// `cluster.c`). The chapter gives the rules for this file, before exercise 7.7.

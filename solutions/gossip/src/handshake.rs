@@ -13,7 +13,6 @@ pub fn patience(timeout: Millis) -> Millis {
     timeout.max(Millis::from_secs(1))
 }
 
-// ANCHOR: welcome
 /// The three kinds of heartbeat.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Greeting {
@@ -35,7 +34,6 @@ pub struct Welcome {
     /// Process the heartbeat's gossip entries.
     pub listen: bool,
 }
-// ANCHOR_END: welcome
 
 /// Decides what to do with a heartbeat. `known` is true if its sender is a member.
 ///
@@ -56,7 +54,6 @@ pub fn welcome(greeting: Greeting, known: bool) -> Welcome {
     // </exercise>
 }
 
-// ANCHOR: introduced
 /// The node that is expected at the other end of an outgoing connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Expected<N = NodeId> {
@@ -78,7 +75,6 @@ pub enum Introduction {
     /// Another node now has the expected member's address, so the member's address is unknown.
     SomebodyElse,
 }
-// ANCHOR_END: introduced
 
 /// Classifies a pong from the node with ID `speaker`, on a connection to `expected`. `known` is true if
 /// `speaker` is already a member, or is this node.

@@ -15,7 +15,6 @@ pub const LEAST_REJOIN: Millis = Millis(500);
 /// The maximum wait before a master that was in a minority resumes (`CLUSTER_MAX_REJOIN_DELAY`).
 pub const MOST_REJOIN: Millis = Millis(5_000);
 
-// ANCHOR: seen
 /// What a node knows when it checks whether it may serve.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Seen {
@@ -54,7 +53,6 @@ pub struct Serving {
     /// When the node last found itself in a minority.
     pub minority_at: Option<Millis>,
 }
-// ANCHOR_END: seen
 
 /// The earlier name of [`DownReason`].
 pub use DownReason as Why;

@@ -9,13 +9,11 @@ use core_types::{Millis, NodeId};
 /// A report expires after this many node timeouts (Redis's `CLUSTER_FAIL_REPORT_VALIDITY_MULT`).
 pub const HOLDS: u64 = 2;
 
-// ANCHOR: reports
 /// The masters that report one member as failing, each with the time of its last report.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Reports<N = NodeId> {
     said: BTreeMap<N, Millis>,
 }
-// ANCHOR_END: reports
 
 impl<N> Default for Reports<N> {
     fn default() -> Reports<N> {

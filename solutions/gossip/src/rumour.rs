@@ -33,7 +33,6 @@ pub fn draw<T: Copy>(rng: &mut Rng, mut eligible: Vec<T>, wanted: usize) -> Vec<
     eligible
 }
 
-// ANCHOR: candidate
 /// What the sender knows about a member that may get an entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub struct Candidate {
@@ -50,7 +49,6 @@ pub struct Candidate {
     /// The member owns slots.
     pub owns_slots: bool,
 }
-// ANCHOR_END: candidate
 
 /// Chooses the members that get an entry, in any order. `members` is the sender's table, including itself.
 ///

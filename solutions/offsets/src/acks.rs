@@ -167,7 +167,6 @@ pub fn wait_step<K: Ord + Copy>(now: Millis, wait: &Wait, moment: Moment, acks: 
     // </exercise>
 }
 
-// ANCHOR: gate
 /// The settings that make a master refuse writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct WriteGate {
@@ -176,7 +175,6 @@ pub struct WriteGate {
     /// `min-replicas-max-lag`: the greatest lag of a good replica, 10 s by default. 0 turns the gate off.
     pub max_lag: Millis,
 }
-// ANCHOR_END: gate
 
 impl Default for WriteGate {
     fn default() -> WriteGate {

@@ -14,7 +14,6 @@ use core_types::Millis;
 /// How often a replica sends an ACK (`replicationCron` in Redis runs once a second).
 pub const ACK_PERIOD: Millis = Millis::from_secs(1);
 
-// ANCHOR: timers
 /// The heartbeat settings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Timers {
@@ -58,7 +57,6 @@ pub enum MasterBeat<K> {
     /// Close the connection of this replica, because it has been silent for too long.
     TimedOut(K),
 }
-// ANCHOR_END: timers
 
 impl Default for Timers {
     fn default() -> Timers {
@@ -108,7 +106,6 @@ pub fn master_beat<K: Copy>(
     // </exercise>
 }
 
-// ANCHOR: pulse
 /// The replica's timers for an online link: when it last received data, and when it last sent an ACK.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Keepalive {
@@ -125,7 +122,6 @@ pub enum ReplicaBeat {
     /// Close the connection, because the master has been silent for too long.
     TimedOut,
 }
-// ANCHOR_END: pulse
 
 /// An alias of [`Keepalive`], kept for existing answers.
 pub type Pulse = Keepalive;

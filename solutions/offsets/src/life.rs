@@ -5,7 +5,6 @@
 
 use core_types::{History, Millis, ReplId};
 
-// ANCHOR: life
 /// The state of the node, for [`backlog_life`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Holder {
@@ -29,7 +28,6 @@ pub enum Life {
     /// Free the backlog, and use this history from now on.
     Forget(History),
 }
-// ANCHOR_END: life
 
 /// Decides whether a node creates or frees its backlog. Called once a second, and when a replica connects.
 ///

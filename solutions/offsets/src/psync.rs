@@ -104,7 +104,6 @@ pub fn psync(history: &History, window: Option<Window>, id: &[u8], offset: i64) 
     // </exercise>
 }
 
-// ANCHOR: held
 /// A replica's position in the stream when its link broke.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Held {
@@ -115,7 +114,6 @@ pub struct Held {
     /// How many bytes the replica has applied. An incomplete command or transaction does not count.
     pub applied: Offset,
 }
-// ANCHOR_END: held
 
 /// The `PSYNC` command that a replica sends when it connects.
 ///

@@ -7,7 +7,6 @@ use std::fmt;
 
 use core_types::{ExpiredKey, Origin, Role};
 
-// ANCHOR: gate
 /// The state and the settings of the node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Gate {
@@ -33,7 +32,6 @@ pub struct CommandTraits {
     /// The command may run while the node is loading a snapshot.
     pub while_loading: bool,
 }
-// ANCHOR_END: gate
 
 /// Why a command does not run. Displays as the error that the client gets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -64,7 +64,6 @@ pub enum Step {
 }
 // ANCHOR_END: step
 
-// ANCHOR: next
 /// What the replica does after a reply.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Next {
@@ -75,7 +74,6 @@ pub enum Next {
     /// Close the connection, and try again later.
     GiveUp,
 }
-// ANCHOR_END: next
 
 // ANCHOR: psync
 /// What a master can reply to `PSYNC`.

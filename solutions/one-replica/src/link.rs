@@ -25,7 +25,6 @@ pub const MAX_REPLY: usize = 1024;
 
 const SILENT: &str = "MASTER timeout: no data nor PING received...";
 
-// ANCHOR: state
 /// The state of the replication link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LinkState {
@@ -42,7 +41,6 @@ pub enum LinkState {
     /// The replica follows the stream.
     Online,
 }
-// ANCHOR_END: state
 
 impl LinkState {
     /// The name of this state in the reply to `ROLE` (`roleCommand` in Redis's `replication.c`).
@@ -66,7 +64,6 @@ impl fmt::Display for LinkState {
     }
 }
 
-// ANCHOR: events
 /// An event for the link to handle.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum LinkInput {
@@ -113,7 +110,6 @@ pub enum LinkOutput {
     /// Write this to the log.
     Log(LogLevel, String),
 }
-// ANCHOR_END: events
 
 /// The replica's side of the link to one master.
 #[derive(Clone, Debug)]

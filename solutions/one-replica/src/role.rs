@@ -14,7 +14,6 @@ pub enum ReplicaOf {
     Of(Endpoint),
 }
 
-// ANCHOR: step
 /// One step of the change.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RoleStep {
@@ -31,7 +30,6 @@ pub enum RoleStep {
     /// Reply to the client with this status.
     Reply(&'static str),
 }
-// ANCHOR_END: step
 
 /// Decides what `REPLICAOF` changes at a node whose role is `role`.
 ///

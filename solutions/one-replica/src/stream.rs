@@ -65,7 +65,6 @@ impl StreamWriter {
     }
 }
 
-// ANCHOR: apply
 /// What the replica does with one command of the stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Apply {
@@ -79,7 +78,6 @@ pub enum Apply {
     /// Reply to the master with `REPLCONF ACK` and this offset.
     Ack(Offset),
 }
-// ANCHOR_END: apply
 
 /// Turns the stream back into commands, and counts its bytes.
 #[derive(Clone, Debug)]

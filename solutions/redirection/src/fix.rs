@@ -4,7 +4,6 @@
 //! not know the original plan. It only knows each master's current state: whether it owns the slot, its
 //! flags, and its number of keys in the slot. `redis-cli --cluster fix` works in much the same way.
 
-// ANCHOR: fix
 /// One master's state for a slot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Finding<N> {
@@ -69,7 +68,6 @@ pub enum Repair<N> {
 /// The slot has no single owner, and no node has keys in it. Call [`cover`] first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Unclear;
-// ANCHOR_END: fix
 
 /// The earlier name of [`Repair`].
 pub type Mend<N> = Repair<N>;

@@ -2,7 +2,6 @@
 
 use core_types::{Slot, SlotSet};
 
-// ANCHOR: plan
 /// A master, its slots, and its weight.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Share<N> {
@@ -44,7 +43,6 @@ pub struct Move<N> {
     /// The node that will get the slot.
     pub to: N,
 }
-// ANCHOR_END: plan
 
 impl<N> Share<N> {
     /// A node with the default weight.

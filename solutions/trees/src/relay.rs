@@ -22,7 +22,6 @@ pub struct Relay {
     held: BytesMut,
 }
 
-// ANCHOR: own
 /// A command that a node might add to the stream itself, instead of forwarding it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Own {
@@ -35,7 +34,6 @@ pub enum Own {
     /// `REPLCONF GETACK *`, because a client waits for replicas.
     GetAck,
 }
-// ANCHOR_END: own
 
 impl Relay {
     /// Creates a relay with an empty buffer.

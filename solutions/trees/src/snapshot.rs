@@ -9,7 +9,6 @@
 
 use core_types::{Millis, Offset};
 
-// ANCHOR: waiter
 /// A replica that is waiting for a full synchronisation to start.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Waiter<K> {
@@ -62,7 +61,6 @@ pub struct Running {
     /// The log still has the bytes after this offset.
     pub log_start: Offset,
 }
-// ANCHOR_END: waiter
 
 /// Decides whether to start a snapshot now, and for which replicas. `waiting` is in no particular order.
 ///

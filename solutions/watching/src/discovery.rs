@@ -2,7 +2,6 @@
 
 use core_types::{Endpoint, RunId};
 
-// ANCHOR: peer
 /// An entry of the list of other sentinels.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Peer {
@@ -27,7 +26,6 @@ pub enum Sighting {
         replaces: Option<usize>,
     },
 }
-// ANCHOR_END: peer
 
 /// Identifies the sender of a hello with the run ID `id` and the address `from`. `me` is our own run ID.
 ///

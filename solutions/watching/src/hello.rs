@@ -8,7 +8,6 @@ use std::fmt;
 
 use core_types::{Endpoint, Epoch, RunId};
 
-// ANCHOR: hello
 /// What a sentinel announces about itself and one master.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Hello {
@@ -25,7 +24,6 @@ pub struct Hello {
     /// The configuration epoch of the master's address.
     pub config_epoch: Epoch,
 }
-// ANCHOR_END: hello
 
 /// Why a message is not a hello.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -79,7 +79,6 @@ pub fn objectively_down(kind: Kind, own: bool, others: usize, quorum: usize) -> 
     // </exercise>
 }
 
-// ANCHOR: question
 /// Another sentinel that could be asked about a master.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Question {
@@ -88,7 +87,6 @@ pub struct Question {
     /// When that sentinel last answered. `None`: never.
     pub answered_at: Option<Millis>,
 }
-// ANCHOR_END: question
 
 /// Returns the sentinels to ask now, as indexes into `others`, in any order.
 ///

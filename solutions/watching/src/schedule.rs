@@ -4,7 +4,6 @@ use core_types::{Millis, Periods};
 
 use crate::contact::Contact;
 
-// ANCHOR: kind
 /// The kind of instance that a sentinel monitors.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Kind {
@@ -27,7 +26,6 @@ pub enum Probe {
     /// and the configuration it knows.
     Hello,
 }
-// ANCHOR_END: kind
 
 /// Time between two `INFO`s to a replica in trouble: its master is objectively down or being failed over, or
 /// its own link to the master is down (`sentinelSendPeriodicCommands` in Redis's `sentinel.c`).

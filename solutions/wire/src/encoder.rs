@@ -6,7 +6,6 @@
 use bytes::{BufMut, BytesMut};
 use core_types::{Protocol, Reply, format_double};
 
-// ANCHOR: encoder
 /// Appends replies to `out`, in the protocol that the connection speaks.
 #[derive(Debug)]
 pub struct Encoder<'a> {
@@ -20,7 +19,6 @@ impl<'a> Encoder<'a> {
         Encoder { out, protocol }
     }
 }
-// ANCHOR_END: encoder
 
 impl Encoder<'_> {
     fn resp3(&self) -> bool {

@@ -3,7 +3,6 @@
 use std::error::Error;
 use std::fmt;
 
-// ANCHOR: protocol_error
 /// Why a client's bytes are not a valid command. The server answers `-ERR Protocol error: ` and this
 /// text, and closes the connection: after a wrong length it cannot know where the next command begins.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -29,7 +28,6 @@ pub enum ProtocolError {
     /// A quote in an inline command is not closed, or is followed by more characters.
     UnbalancedQuotes,
 }
-// ANCHOR_END: protocol_error
 
 impl fmt::Display for ProtocolError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -57,7 +55,6 @@ impl fmt::Display for ProtocolError {
 
 impl Error for ProtocolError {}
 
-// ANCHOR: frame_error
 /// Why a server's bytes are not a valid reply. The client closes the connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FrameError {
@@ -72,7 +69,6 @@ pub enum FrameError {
     /// More than [`FrameDecoder::MAX_DEPTH`](crate::FrameDecoder::MAX_DEPTH) collections are nested.
     TooDeep,
 }
-// ANCHOR_END: frame_error
 
 impl fmt::Display for FrameError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -90,7 +86,6 @@ impl fmt::Display for FrameError {
 
 impl Error for FrameError {}
 
-// ANCHOR: hello_error
 /// Why a `HELLO` is refused. The text is the whole error, including its code. The connection stays as it was.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum HelloError {
@@ -103,7 +98,6 @@ pub enum HelloError {
     /// The client name has a character that would make its line in `CLIENT LIST` unreadable.
     BadName,
 }
-// ANCHOR_END: hello_error
 
 impl fmt::Display for HelloError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -35,7 +35,6 @@ pub enum ExpiredKey {
     Keep,
 }
 
-// ANCHOR: position
 /// A position in a history: a replication ID and an offset.
 ///
 /// Two nodes at the same position have the same data.
@@ -46,9 +45,7 @@ pub struct Position {
     /// How many bytes of its stream have been applied.
     pub offset: Offset,
 }
-// ANCHOR_END: position
 
-// ANCHOR: history
 /// A node's primary and secondary replication IDs.
 ///
 /// A replica that is promoted takes a new ID for what it writes from then on. Everything up to the
@@ -61,7 +58,6 @@ pub struct History {
     /// `second_repl_offset` in `INFO` is that offset plus one.
     pub earlier: Option<Position>,
 }
-// ANCHOR_END: history
 
 impl History {
     /// A history without a secondary replication ID.

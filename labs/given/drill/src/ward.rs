@@ -4,7 +4,6 @@ use core_types::Millis;
 
 use crate::{Event, Map, REST, Schedule, Settings, cut, kill, slow};
 
-// ANCHOR: sick
 /// A cluster in which no replica is promoted after master `A` dies.
 #[derive(Clone, Debug)]
 pub struct StuckCluster {
@@ -18,7 +17,6 @@ pub struct StuckCluster {
     /// The events. Before the first one, `A` accepts twenty writes.
     pub day: Schedule,
 }
-// ANCHOR_END: sick
 
 /// `cluster-node-timeout` of the nodes of these clusters, unless a line changes it.
 pub const NODE_TIMEOUT: Millis = Millis(3000);
