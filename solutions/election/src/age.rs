@@ -46,12 +46,18 @@ pub fn too_old(now: Millis, link: MasterLink, validity: &Validity) -> bool {
     if validity.factor == 0 {
         return false;
     }
-    let silent = match link {
+
+    let silence = match link {
         MasterLink::Up { heard } => now.since(heard),
         MasterLink::Down { since } => now.since(since),
         MasterLink::Never => return true,
     };
-    let age = silent - validity.node_timeout;
-    age > validity.ping_period + validity.node_timeout * validity.factor
+
+    // Subtracting `Millis` stops at zero, so a silence shorter than the node timeout does not overflow.
+    let age = silence - validity.node_timeout;
+
+    // An idle master may be silent for a whole ping period, although its replica has missed nothing.
+    let max_age = validity.ping_period + validity.node_timeout * validity.factor;
+    age > max_age
     // </exercise>
 }

@@ -153,20 +153,35 @@ impl Candidate {
     /// An [`Epoch`] has no `+`, so write `epoch.next()` for the following epoch.
     pub fn step(&mut self, now: Millis, view: &View) -> Option<Act> {
         // <exercise 9.5 step>
-        let (begun, ready) = (view.by_hand != ByHand::No, view.by_hand == ByHand::Ready);
-        if !view.has_cause || !(ready || view.master_failed && !view.abstains) {
+        let is_manual = view.by_hand != ByHand::No;
+        let is_ready = view.by_hand == ByHand::Ready;
+
+        // Only a manual failover that is ready may replace a live master. Before that, the replica may
+        // lack the latest writes, so it stands only if it would also do so without the operator.
+        let stands_automatically = view.master_failed && !view.abstains;
+        let may_stand = view.has_cause && (is_ready || stands_automatically);
+        if !may_stand {
             return None;
         }
-        if view.too_old && !ready {
+        if view.too_old && !is_ready {
             return Some(Act::Wait(Reason::DataAge));
         }
-        let Some(at) = self.at.filter(|&at| now.since(at) <= retry_time(view.node_timeout)) else {
-            let (delay, rank) = if begun { (Millis::ZERO, 0) } else { (view.delay, view.rank) };
-            let at = now + delay;
+
+        // Voters refuse silently, so only time shows that an attempt has failed. The next one starts
+        // without votes, because those voters may choose a sibling in the new epoch.
+        let recent_start = self.at.filter(|&at| now.since(at) <= retry_time(view.node_timeout));
+        let Some(at) = recent_start else {
+            // The operator has chosen this replica, so it does not wait for its siblings.
+            let at = if is_manual { now } else { now + view.delay };
+            let rank = if is_manual { 0 } else { view.rank };
             *self = Candidate { at: Some(at), rank, ..Candidate::default() };
             return Some(Act::Schedule { at, rank });
         };
-        if self.asked.is_none() && !begun && view.rank > self.rank {
+
+        // A sibling with more data should ask first, because its win loses fewer writes. That is possible
+        // until we have asked, even after the start time. `at` already allows for the old rank.
+        let may_postpone = self.asked.is_none() && !is_manual;
+        if may_postpone && view.rank > self.rank {
             let by = RANK_DELAY * (view.rank - self.rank) as u64;
             self.at = Some(at + by);
             self.rank = view.rank;
@@ -175,19 +190,29 @@ impl Candidate {
         if now < at {
             return Some(Act::Wait(Reason::Delay));
         }
+
+        // After the auth timeout, our voters may vote for a sibling, so even a majority must not win.
         if now.since(at) > auth_timeout(view.node_timeout) {
             return Some(Act::Wait(Reason::Expired));
         }
+
+        // A master votes once per epoch, and may already have voted in the current one.
         let Some(epoch) = self.asked else {
             let epoch = view.current_epoch.next();
             self.asked = Some(epoch);
-            return Some(Act::Ask { epoch, forced: begun });
+            return Some(Act::Ask { epoch, forced: is_manual });
         };
-        if self.votes.len() > view.voters / 2 {
-            *self = Candidate::default();
-            return Some(Act::Win(epoch));
+
+        // Any two majorities share a voter, so an epoch has one winner. Two halves need not share one.
+        let has_majority = self.votes.len() > view.voters / 2;
+        if !has_majority {
+            return Some(Act::Wait(Reason::Votes));
         }
-        Some(Act::Wait(Reason::Votes))
+
+        // The winner may soon be a replica again, and must not win a second time with the same votes.
+        // Our node also discards a winner's election, so an answer passes without this reset.
+        *self = Candidate::default();
+        Some(Act::Win(epoch))
         // </exercise>
     }
 
@@ -198,7 +223,14 @@ impl Candidate {
     /// vote for an earlier attempt may arrive at any time.
     pub fn hear_vote(&mut self, voter: NodeId, has_voice: bool, epoch: Epoch) -> bool {
         // <exercise 9.5 hear_vote>
-        has_voice && self.asked.is_some_and(|asked| epoch >= asked) && self.votes.insert(voter)
+        // A vote from an earlier epoch does not count, because its voter may choose a sibling in this one.
+        // Redis compares with `>=`, because a vote has no epoch of its own, only the voter's current epoch
+        // in the packet's header. A working voter replies in the epoch of the request, so `==` passes too.
+        let is_for_this_attempt = self.asked.is_some_and(|asked| epoch >= asked);
+        if !has_voice || !is_for_this_attempt {
+            return false;
+        }
+        self.votes.insert(voter)
         // </exercise>
     }
 }

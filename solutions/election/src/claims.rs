@@ -19,15 +19,14 @@ pub fn won(
     importing: impl Fn(Slot) -> bool,
 ) -> Vec<Slot> {
     // <exercise 9.7 won>
-    claimed
-        .iter()
-        .filter(|&slot| match owner(slot) {
-            _ if importing(slot) => false,
-            None => true,
-            Some((owner, _)) if owner == by => false,
-            Some((_, theirs)) => theirs < epoch,
-        })
-        .collect()
+    let changes_owner = |slot: Slot| match owner(slot) {
+        _ if importing(slot) => false,
+        None => true,
+        Some((owner, _)) if owner == by => false,
+        // With equal epochs the owner stays. Otherwise the slot would switch with every heartbeat.
+        Some((_, held)) => held < epoch,
+    };
+    claimed.iter().filter(|&slot| changes_owner(slot)).collect()
     // </exercise>
 }
 
@@ -42,7 +41,11 @@ pub fn behind(
     owner: impl Fn(Slot) -> Option<(NodeId, Epoch)>,
 ) -> Option<NodeId> {
     // <exercise 9.7 behind>
-    claimed.iter().filter_map(owner).find(|&(id, theirs)| id != by && theirs > epoch).map(|(id, _)| id)
+    // One newer owner is enough. If there are others, the claimant's next heartbeat is still out of date,
+    // and gets another `UPDATE`.
+    let mut owners = claimed.iter().filter_map(owner);
+    let (newer_owner, _) = owners.find(|&(id, held)| id != by && held > epoch)?;
+    Some(newer_owner)
     // </exercise>
 }
 
@@ -64,6 +67,12 @@ pub struct Loss {
 /// The node calls this after every claim, even if it has lost nothing.
 pub fn follows(loss: &Loss, may_migrate: bool) -> bool {
     // <exercise 9.7 follows>
-    loss.lost > 0 && loss.left == 0 && (may_migrate || loss.claimed == loss.lost)
+    // A master that never had slots also has none left, but must not follow the first claimant it hears.
+    let lost_last_slot = loss.lost > 0 && loss.left == 0;
+
+    // The winner of an election claims only the slots that it took, so following it is no migration. A
+    // claimant with other slots is the master of another shard.
+    let is_same_shard = loss.claimed == loss.lost;
+    lost_last_slot && (may_migrate || is_same_shard)
     // </exercise>
 }

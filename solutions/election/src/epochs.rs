@@ -10,6 +10,7 @@ use core_types::{Epoch, NodeId};
 /// equal and `me` is the *smaller* ID. The other master keeps its epoch.
 pub fn yields(me: NodeId, my_epoch: Epoch, other: NodeId, its_epoch: Epoch) -> bool {
     // <exercise 9.8 yields>
+    // Both masters apply this rule, and exactly one must move. If both did, they could collide again.
     my_epoch == its_epoch && me < other
     // </exercise>
 }
@@ -24,8 +25,10 @@ pub fn yields(me: NodeId, my_epoch: Epoch, other: NodeId, its_epoch: Epoch) -> b
 /// (`clusterBumpConfigEpochWithoutConsensus` in Redis's `cluster.c`)
 pub fn without_vote(mine: Epoch, current: Epoch, others: impl IntoIterator<Item = Epoch>) -> Option<Epoch> {
     // <exercise 9.8 without_vote>
+    // A node that has the greatest epoch already wins every conflict, so a new one would only risk a
+    // collision. Epoch 0 is the exception, because every node starts with it.
     let greatest = others.into_iter().fold(current.max(mine), Epoch::max);
-    // Epoch 0 is never unique, because every node starts with it.
-    (mine == Epoch(0) || mine < greatest).then(|| current.next())
+    let needs_new_epoch = mine == Epoch(0) || mine < greatest;
+    needs_new_epoch.then(|| current.next())
     // </exercise>
 }

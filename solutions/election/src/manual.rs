@@ -121,9 +121,13 @@ impl Manual {
     /// later ones are ignored. Returns whether this call set the target.
     pub fn hear_pause(&mut self, offset: Offset) -> bool {
         // <exercise 9.9 hear_pause>
-        let first = self.target.is_none();
-        self.target.get_or_insert(offset);
-        first
+        // A paused master repeats its offset in every packet. If the offset grows, the pause has not held,
+        // and the target must not follow it.
+        if self.target.is_some() {
+            return false;
+        }
+        self.target = Some(offset);
+        true
         // </exercise>
     }
 
@@ -133,9 +137,13 @@ impl Manual {
     /// the master has not stopped writing, so the replica does not become ready.
     pub fn catch_up(&mut self, applied: Offset) -> bool {
         // <exercise 9.9 catch_up>
-        let now_ready = !self.ready && self.target == Some(applied);
-        self.ready |= now_ready;
-        now_ready
+        // At the target, the replica has every write that the master has acknowledged, so none can be lost.
+        let has_caught_up = self.target == Some(applied);
+        if self.ready || !has_caught_up {
+            return false;
+        }
+        self.ready = true;
+        true
         // </exercise>
     }
 
@@ -168,7 +176,13 @@ pub struct Pause {
 /// failover times out after [`TIMEOUT`], and writes pause for [`PAUSE_FACTOR`] × [`TIMEOUT`].
 pub fn pause(now: Millis, sender: NodeId, is_my_replica: bool) -> Option<Pause> {
     // <exercise 9.9 pause>
+    if !is_my_replica {
+        return None;
+    }
+
+    // The replica may win at the last moment, and the news takes time to arrive. A write that the master
+    // accepted in between would be lost, so the pause outlasts the failover.
     let writes_until = now + TIMEOUT * PAUSE_FACTOR;
-    is_my_replica.then_some(Pause { replica: sender, until: now + TIMEOUT, writes_until })
+    Some(Pause { replica: sender, until: now + TIMEOUT, writes_until })
     // </exercise>
 }

@@ -24,6 +24,7 @@ pub const RANK_DELAY: Millis = Millis(1000);
 /// and whether that sibling abstains.
 pub fn rank(mine: Offset, siblings: impl IntoIterator<Item = (Offset, bool)>) -> usize {
     // <exercise 9.1 rank>
+    // Waiting for a sibling that abstains, or that has the same data, would only prolong the outage.
     siblings.into_iter().filter(|&(offset, abstains)| !abstains && offset > mine).count()
     // </exercise>
 }

@@ -28,10 +28,12 @@ pub enum Step {
 /// replica that others consider a master (`clusterFailoverReplaceYourMaster` in Redis's `cluster.c`).
 pub fn takeover(mine: Epoch, elected: Epoch, slots: &SlotSet) -> Vec<Step> {
     // <exercise 9.6>
+    // With a smaller epoch, the node's new claim would look older than its earlier ones.
     let mut steps = Vec::new();
     if mine < elected {
         steps.push(Step::TakeEpoch(elected));
     }
+
     steps.extend([Step::BecomeMaster, Step::Claim(slots.clone()), Step::Save, Step::TellAll]);
     steps
     // </exercise>

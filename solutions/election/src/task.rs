@@ -62,6 +62,8 @@ impl Member for Process {
             written: vec![None; io.members()],
             waiting: Vec::new(),
         };
+
+        // A restarted owner has lost `written`, so it sells nothing until a majority has replied again.
         match process.owner(io) == io.me() {
             true => process.claim(io),
             false => process.wait(io),
@@ -73,26 +75,40 @@ impl Member for Process {
         let owner = self.owner(io);
         if owner != io.me() {
             io.report(Answer::Moved(client, owner));
-        } else if self.committed(io).is_some() {
-            self.write(Copy { tickets: self.copy.tickets + 1, ..self.copy }, io);
-            self.waiting.push((self.copy.tickets, client));
-            self.claim(io);
+            return;
         }
+
+        // Until a majority has replied in this epoch, our counter may lack tickets that the last owner sold.
+        // The client gets no reply, and asks again.
+        if self.committed(io).is_none() {
+            return;
+        }
+
+        // The reply waits for a majority. Otherwise we could crash with the only record of the ticket, and
+        // the next owner would sell it again.
+        self.write(Copy { tickets: self.copy.tickets + 1, ..self.copy }, io);
+        self.waiting.push((self.copy.tickets, client));
+        self.claim(io);
     }
 
     fn message(&mut self, from: Id, message: Message, io: &mut Io<Self>) {
+        // This check fences a replaced owner: once a majority ignores it, it can sell no more tickets.
         let (Message::Own(copy) | Message::Written(copy)) = message;
         if copy.epoch < self.copy.epoch {
             return;
         }
-        // The greater counter is the newer one, whichever node has it.
-        self.write(Copy { epoch: copy.epoch, tickets: copy.tickets.max(self.copy.tickets) }, io);
+
+        // A new owner may have missed sales, so the greater counter wins, whichever node has it.
+        let tickets = copy.tickets.max(self.copy.tickets);
+        self.write(Copy { epoch: copy.epoch, tickets }, io);
+
         match message {
             Message::Own(_) => {
                 io.send(from, Message::Written(self.copy));
                 self.wait(io);
             }
             Message::Written(_) => {
+                // Replies can arrive out of order, and a late one must not lower the count.
                 self.written[from] = self.written[from].max(Some(copy.tickets));
                 self.sell(io);
             }
@@ -100,6 +116,7 @@ impl Member for Process {
     }
 
     fn alarm(&mut self, io: &mut Io<Self>) {
+        // The owner has been silent for too long. No other node can claim our next epoch, so we need no vote.
         if self.owner(io) != io.me() {
             let mut epoch = self.copy.epoch + 1;
             while epoch as usize % io.members() != io.me() {
@@ -118,16 +135,19 @@ impl Process {
 
     /// Updates and saves the copy. Call this before the copy is sent to any node.
     fn write(&mut self, copy: Copy, io: &mut Io<Self>) {
+        // Replies from an earlier epoch prove nothing now, because another owner may have sold tickets since.
         if copy.epoch > self.copy.epoch {
             self.written.fill(None);
             self.waiting.clear();
         }
+
         if copy != self.copy {
             self.copy = copy;
             io.save(&self.copy);
         }
     }
 
+    /// Sends the owner's heartbeat. It carries the whole counter, so the next one makes up for a lost one.
     fn claim(&mut self, io: &mut Io<Self>) {
         io.others().for_each(|other| io.send(other, Message::Own(self.copy)));
         io.alarm(HEARTBEAT);
@@ -143,10 +163,13 @@ impl Process {
     fn committed(&self, io: &Io<Self>) -> Option<u64> {
         let mut written = self.written.clone();
         written[io.me()] = Some(self.copy.tickets);
+
+        // `None` sorts first, and the nodes from this index to the end are the smallest majority.
         written.sort();
         written[(io.members() - 1) / 2]
     }
 
+    /// Replies to the clients whose tickets a majority has saved.
     fn sell(&mut self, io: &mut Io<Self>) {
         let committed = self.committed(io);
         self.waiting.retain(|(ticket, client)| {

@@ -141,36 +141,55 @@ pub fn answer(
     owner_epoch: impl Fn(Slot) -> Option<Epoch>,
 ) -> Answer {
     // <exercise 9.3>
+    // The majority is counted among masters with slots. If other nodes voted, a few empty ones could
+    // decide the election.
     if !voter.has_voice {
         return Answer::Refuse(Refusal::NoVoice);
     }
+
+    // A late packet must not reopen an old election. The request has already raised the voter's epoch,
+    // so after this check the two epochs are equal.
     if request.epoch < voter.current_epoch {
-        let current = voter.current_epoch;
-        return Answer::Refuse(Refusal::OldEpoch { asked: request.epoch, current });
+        return Answer::Refuse(Refusal::OldEpoch { asked: request.epoch, current: voter.current_epoch });
     }
+
+    // Any two majorities share a voter. If it voted twice in one epoch, two replicas could win, and both
+    // would serve the same slots.
     if voter.last_vote_epoch >= voter.current_epoch {
         return Answer::Refuse(Refusal::AlreadyVoted(voter.last_vote_epoch));
     }
+
     let voted_at = match asker {
         Asker::Master => return Answer::Refuse(Refusal::IsMaster),
         Asker::OfUnknown => return Answer::Refuse(Refusal::MasterUnknown),
+        // A replica that has only lost its own link must not replace a healthy master. This is the only
+        // rule that a manual failover lifts.
         Asker::Replica { master_failed: false, .. } if !request.forced => {
             return Answer::Refuse(Refusal::MasterIsUp);
         }
         Asker::Replica { voted_at, .. } => voted_at,
     };
+
+    // The last candidate may have won, and needs time to announce that. A sibling that won the next epoch
+    // meanwhile would discard the first winner's writes.
     let pause = voter.node_timeout * 2;
     if let Some(at) = voted_at
         && now.since(at) < pause
     {
         return Answer::Refuse(Refusal::TooSoon { wait: pause - now.since(at) });
     }
-    let asked = request.config_epoch;
-    let newer = |slot: Slot| owner_epoch(slot).filter(|&held| held > asked).map(|held| (slot, held));
-    match request.slots.iter().find_map(newer) {
-        Some((slot, held)) => Answer::Refuse(Refusal::OldSlots { slot, held, asked }),
-        None => Answer::Grant(voter.current_epoch),
+
+    // A replica that has missed a failover or a migration would take slots from their new owner. An equal
+    // epoch is normal, because the owner is then the replica's own master.
+    for slot in request.slots.iter() {
+        if let Some(held) = owner_epoch(slot)
+            && held > request.config_epoch
+        {
+            return Answer::Refuse(Refusal::OldSlots { slot, held, asked: request.config_epoch });
+        }
     }
+
+    Answer::Grant(voter.current_epoch)
     // </exercise>
 }
 
@@ -198,6 +217,9 @@ pub fn steps(current: Epoch, heard: Epoch, answer: Answer) -> Vec<Step> {
     if heard > current {
         steps.push(Step::Raise(heard));
     }
+
+    // A crash between saving and sending only loses the vote. In the opposite order, the voter could
+    // restart without a record of its vote, and vote for a second candidate in the same epoch.
     if let Answer::Grant(epoch) = answer {
         steps.extend([Step::Note(epoch), Step::Save, Step::Send(epoch)]);
     }

@@ -60,7 +60,9 @@ pub type Wanderer = MigrationCandidate;
 /// The node updates `orphan_since` from the result, so that field may still be out of date.
 pub fn is_orphan(shard: &Shard) -> bool {
     // <exercise 9.10 is_orphan>
-    !shard.failed && shard.had_replicas && shard.replicas.iter().all(|replica| replica.failed)
+    // PFAIL is only this node's opinion, so a suspected replica still counts.
+    let has_no_replica = shard.replicas.iter().all(|replica| replica.failed);
+    !shard.failed && shard.had_replicas && has_no_replica
     // </exercise>
 }
 
@@ -78,23 +80,36 @@ pub fn is_orphan(shard: &Shard) -> bool {
 /// If its master has just become a replica, that master is missing from `shards`, and this replica stays.
 pub fn destination(now: Millis, wanderer: &MigrationCandidate, shards: &[Shard]) -> Option<NodeId> {
     // <exercise 9.10 destination>
-    let living = |shard: &&Shard| !shard.failed;
-    let unfailed = |shard: &Shard| shard.replicas.iter().filter(|replica| !replica.failed).count();
-    let mine = shards.iter().filter(living).find(|shard| shard.master == wanderer.master)?;
-    let good = mine.replicas.iter().filter(|replica| !replica.failed && !replica.suspected).count();
-    let max = shards.iter().filter(living).map(unfailed).max()?;
-    if !wanderer.allowed || !wanderer.serving || good <= wanderer.barrier {
+    if !wanderer.allowed || !wanderer.serving {
         return None;
     }
-    if max < 2 || unfailed(mine) < max {
+
+    // A suspected replica does not count here, because our master could be left without a working one.
+    let living = || shards.iter().filter(|shard| !shard.failed);
+    let mine = living().find(|shard| shard.master == wanderer.master)?;
+    let good_replicas = mine.replicas.iter().filter(|replica| !replica.failed && !replica.suspected).count();
+    if good_replicas <= wanderer.barrier {
         return None;
     }
-    let donors = shards.iter().filter(living).filter(|shard| unfailed(shard) == max);
-    if donors.flat_map(|shard| &shard.replicas).any(|replica| replica.id < wanderer.me) {
+
+    // Only a master with the most replicas gives one up, and never its last, which would create an orphan.
+    // Here suspected replicas do count, because all nodes must get the same numbers, and PFAIL is local.
+    let replica_count = |shard: &Shard| shard.replicas.iter().filter(|replica| !replica.failed).count();
+    let max_count = living().map(replica_count).max()?;
+    if max_count < 2 || replica_count(mine) < max_count {
         return None;
     }
-    let is_due = |shard: &&Shard| shard.orphan_since.is_some_and(|since| now.since(since) > ORPHAN_DELAY);
-    let orphans = shards.iter().filter(|shard| is_orphan(shard) && shard.has_slots);
-    orphans.filter(is_due).map(|shard| shard.master).min()
+
+    // Every replica of a donor gets this far. Without a tie-break, all of them would migrate at once.
+    let donors = living().filter(|shard| replica_count(shard) == max_count);
+    let mut rivals = donors.flat_map(|shard| &shard.replicas);
+    if rivals.any(|replica| replica.id < wanderer.me) {
+        return None;
+    }
+
+    // Just after a failover, the winner looks like an orphan, because its siblings have yet to follow it.
+    let is_due = |shard: &Shard| shard.orphan_since.is_some_and(|since| now.since(since) > ORPHAN_DELAY);
+    let orphans = shards.iter().filter(|shard| is_orphan(shard) && shard.has_slots && is_due(shard));
+    orphans.map(|shard| shard.master).min()
     // </exercise>
 }

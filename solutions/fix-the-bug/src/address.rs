@@ -20,7 +20,8 @@ pub struct Entry {
 /// Whether the failure detector flags this entry `PFAIL` after a node timeout without a packet from it.
 pub fn is_watched(entry: Entry) -> bool {
     // <exercise 11.3 is_watched>
-    // A member without an address is silent for good. Unless it fails, no replica ever replaces it.
+    // A member with `noaddr` gets no pings, so it stays silent forever. Unless it is flagged, no replica ever
+    // replaces it. A handshake is no member yet, so there is no failure to report.
     !entry.in_handshake
     // </exercise>
 }
@@ -38,7 +39,8 @@ pub enum Event {
 /// until it returns true. Until then, the replica pings its master on the bus.
 pub fn starts_sync(master: NodeId, event: Event) -> bool {
     // <exercise 11.3 starts_sync>
-    // A connection proves only that some node has the address. The bus tells which one.
+    // A connection proves only that some node has the address, and that node may be new and empty. A packet
+    // on the bus carries its sender's ID, so it shows that the master itself is back.
     event == Event::Packet(master)
     // </exercise>
 }

@@ -28,8 +28,10 @@ pub struct Replica {
 /// The offset that the replica announces on the bus. It is ranked by this offset, and so are its siblings.
 pub fn election_offset(replica: &Replica) -> Offset {
     // <exercise 11.1 election_offset>
-    // An offset counts the bytes of one shard's stream, and says nothing about another shard.
-    if replica.synced_in == Some(replica.shard) { replica.offset } else { Offset(0) }
+    // An offset counts the bytes of one shard's stream. With an offset from another shard, a replica
+    // without any of our data would outrank its siblings, and delay their election.
+    let has_data = replica.synced_in == Some(replica.shard);
+    if has_data { replica.offset } else { Offset(0) }
     // </exercise>
 }
 
@@ -37,9 +39,16 @@ pub fn election_offset(replica: &Replica) -> Offset {
 /// another reachable node of its shard has that shard's data.
 pub fn may_stand(replica: &Replica, peer_has_data: bool) -> bool {
     // <exercise 11.1 may_stand>
-    // The last rank only delays an election. If such a replica wins, all others copy it and lose their data.
+    if replica.no_failover {
+        return false;
+    }
+
+    // Ranking last is not enough, because a rank only delays the election. If a replica without the data
+    // wins, all others copy it and lose theirs. Its offset is no test: a shard without writes is at 0 too.
     let has_data = replica.synced_in == Some(replica.shard);
+
+    // With factor 0, the operator prefers an empty shard to an outage, but not to a surviving copy.
     let is_last_resort = replica.validity_factor == 0 && !peer_has_data;
-    !replica.no_failover && (has_data || is_last_resort)
+    has_data || is_last_resort
     // </exercise>
 }

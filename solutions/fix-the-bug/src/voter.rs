@@ -32,8 +32,17 @@ pub struct Request {
 /// apply. For example, a voter that has heard from the new owner of the slots refuses in any case.
 pub fn is_too_soon(request: Request, last: LastVote, node_timeout: Millis) -> bool {
     // <exercise 11.2>
-    // The wait lets a winner announce itself. It is pointless once the candidate has spoken or failed.
+    // A manual failover that is refused times out, and the master's clients stay paused until then.
+    if request.forced {
+        return false;
+    }
+
+    // The wait lets a winner announce itself, so it is pointless once the candidate has failed or has shown
+    // the result. A packet that arrives within `TAKEOVER_TIME` shows nothing: it may have crossed our vote.
     let may_be_taking_over = last.candidate_heard.is_some_and(|heard| heard < last.at + TAKEOVER_TIME);
-    !request.forced && may_be_taking_over && request.at.since(last.at) < node_timeout * 2
+
+    // Redis's limit remains as a fallback. A silent candidate is normally flagged before it is reached.
+    let is_recent = request.at.since(last.at) < node_timeout * 2;
+    may_be_taking_over && is_recent
     // </exercise>
 }

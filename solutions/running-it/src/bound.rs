@@ -32,10 +32,17 @@ pub struct Shop {
 /// [`Millis`] prints with its unit, as in `5000ms`. Use `as_secs()` for a plain number of seconds.
 pub fn bounded_loss(shop: &Shop) -> Settings {
     // <exercise 10.2>
-    // The lag is counted in whole seconds and checked once a second, so writes stop up to 2 s late.
-    let lag = shop.bound.as_secs() - 2;
+    // The replicas beside the master keep acknowledging after the link breaks, so they must not be enough.
+    // At least two replicas are in the other data centre, so this number still allows for a dead one.
+    let min_replicas = shop.beside + 1;
+
+    // The lag is counted in whole seconds and checked once a second, so writes stop up to 2 s late. The
+    // longest lag that keeps the bound also tolerates the longest stall.
+    let max_lag = shop.bound.as_secs() - 2;
+
+    // Settings are not replicated, and any node may become the master.
     Settings::new()
-        .nodes(format!("min-replicas-to-write {}", shop.beside + 1))
-        .nodes(format!("min-replicas-max-lag {lag}"))
+        .nodes(format!("min-replicas-to-write {min_replicas}"))
+        .nodes(format!("min-replicas-max-lag {max_lag}"))
     // </exercise>
 }

@@ -17,6 +17,8 @@ use drill::{REST, Schedule, cut, say};
 /// A `WAIT` applies to the last write before it.
 pub fn loses_a_confirmed_write() -> Schedule {
     // <exercise 10.3>
+    // `WAIT` counts the replicas that have the write, but has no effect on which one is promoted. Here
+    // replica-1 confirms the write, while the sentinels reach only replica-2, which never gets it.
     Schedule::new()
         .at(Millis(1_000), cut(&["master", "replica-1", "client"], &[REST]))
         .at(Millis(2_000), say("client", "SET order:1 lamp"))

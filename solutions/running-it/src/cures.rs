@@ -19,6 +19,7 @@ use drill::Settings;
 /// ```
 pub fn first() -> Settings {
     // <exercise 10.9 first>
+    // One replica that may stand is enough. `replica-priority` is for Sentinel, and a cluster ignores it.
     Settings::new().of("a1", "cluster-replica-no-failover no")
     // </exercise>
 }
@@ -33,6 +34,8 @@ pub fn first() -> Settings {
 /// `D` and `E` show `A` as `fail?`, and it never becomes `fail`.
 pub fn second() -> Settings {
     // <exercise 10.9 second>
+    // FAIL needs reports from three of the five masters, and each reports after its own node timeout. `D`
+    // and `E` already do, so one more is enough.
     Settings::new().of("B", "cluster-node-timeout 3000")
     // </exercise>
 }
@@ -46,6 +49,8 @@ pub fn second() -> Settings {
 /// ```
 pub fn third() -> Settings {
     // <exercise 10.9 third>
+    // `a1` considers its data too old, and does not stand. It has all that `A` had before the link broke, so
+    // we accept the loss of any later writes to end the outage.
     Settings::new().of("a1", "cluster-replica-validity-factor 0")
     // </exercise>
 }
@@ -59,6 +64,8 @@ pub fn third() -> Settings {
 /// ```
 pub fn fourth() -> Settings {
     // <exercise 10.9 fourth>
+    // Without the password, `a1` has never synchronised. Validity factor 0 would also get it elected, but
+    // with an empty data set.
     Settings::new().of("a1", "masterauth secret")
     // </exercise>
 }
@@ -73,6 +80,7 @@ pub fn fourth() -> Settings {
 /// The cluster bus of each node listens on port 17000. `a1` keeps requesting votes, and gets no reply.
 pub fn fifth() -> Settings {
     // <exercise 10.9 fifth>
+    // A master sends its vote over its own connection to the candidate, which goes to the announced port.
     Settings::new().of("a1", "cluster-announce-bus-port 17000")
     // </exercise>
 }
@@ -87,6 +95,8 @@ pub fn fifth() -> Settings {
 /// ```
 pub fn sixth() -> Settings {
     // <exercise 10.9 sixth>
+    // A candidate counts votes for two of its own node timeouts, or at least 2 s. The round trip takes up to
+    // 4.8 s, so every attempt expired before its votes arrived.
     Settings::new().of("a1", "cluster-node-timeout 10000")
     // </exercise>
 }

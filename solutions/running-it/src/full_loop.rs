@@ -16,6 +16,9 @@ use drill::{Schedule, kill, load, restart};
 /// minute, the master must start at least three full synchronisations, and the replica must never be in sync.
 pub fn never_in_sync() -> Schedule {
     // <exercise 10.4>
+    // The restarted replica has no data, so it needs a snapshot, which takes 8 s to send. The 256 KiB that
+    // are written meanwhile exceed the output buffer's limit, so the master closes the link, and the next
+    // attempt fails in the same way.
     Schedule::new()
         .at(Millis(1_000), load("client", 32 * 1024))
         .at(Millis(2_000), kill("replica-1"))

@@ -22,6 +22,9 @@ use drill::{REST, Schedule, cut, say};
 /// Message latency varies by a few milliseconds between runs. The schedule must work in every run.
 pub fn loses_a_write() -> Schedule {
     // <exercise 10.1>
+    // The master replies without waiting for a replica, so it keeps acknowledging writes after the cut.
+    // The sentinels promote a replica that never got this write. When the partition heals, the old master
+    // becomes a replica, and a full synchronisation replaces its data, however durable they were.
     Schedule::new()
         .at(Millis(1_000), cut(&["master", "client"], &[REST]))
         .at(Millis(2_000), say("client", "SET order:1 lamp"))

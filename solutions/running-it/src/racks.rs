@@ -11,16 +11,22 @@ use drill::{Site, Spot};
 /// each rack's capacity is an equal share of the nodes (rounded up) plus one.
 pub fn place(site: &Site) -> Option<Vec<Spot>> {
     // <exercise 10.8>
-    // After the loss of any one rack, more than half of the masters must be left.
+    // Only a majority of the masters can elect replacements, so a rack must hold fewer than half of them.
     let max_masters = site.shards.saturating_sub(1) / 2;
-    let possible = site.replicas > 0
-        && site.racks.checked_mul(max_masters)? >= site.shards
-        && site.nodes() <= site.racks.checked_mul(site.room)?;
+    let masters_fit = site.racks.checked_mul(max_masters)? >= site.shards;
+    let nodes_fit = site.nodes() <= site.racks.checked_mul(site.room)?;
+    let is_possible = site.replicas > 0 && masters_fit && nodes_fit;
+    if !is_possible {
+        return None;
+    }
+
+    // Round-robin placement spreads the masters evenly. Replicas go to the racks after their master's, so
+    // they do not die with it.
     let rack = |shard: usize, step: usize| (shard + step) % site.racks;
     let spot = |shard: usize| Spot {
         master: rack(shard, 0),
         replicas: (1..=site.replicas).map(|step| rack(shard, step)).collect(),
     };
-    possible.then(|| (0..site.shards).map(spot).collect())
+    Some((0..site.shards).map(spot).collect())
     // </exercise>
 }

@@ -29,10 +29,15 @@ pub struct Load {
 /// needed, or [`SLACK`] if that is greater.
 pub fn sizes(load: &Load) -> Settings {
     // <exercise 10.5>
-    // The writes that arrive while the snapshot is sent, plus a margin of 50 %.
+    // The output buffer holds the writes that arrive while the snapshot is sent. Both sizes get a margin of
+    // 50 %, and multiply first, because integer division would round the time down to whole seconds.
     let hard = load.rate * load.data / load.wire * 3 / 2;
-    let downtime = 2 * load.outage.0 + 1000;
-    let backlog = load.rate * downtime / 1000 * 3 / 2;
+
+    // TCP doubles its delay after each failed attempt, so the replica can be away for twice the outage.
+    let downtime_ms = 2 * load.outage.0 + 1000;
+    let backlog = load.rate * downtime_ms / 1000 * 3 / 2;
+
+    // `0 0` disables the soft limit, which could otherwise close the link before the hard limit does.
     Settings::new()
         .of("master", format!("client-output-buffer-limit replica {hard} 0 0"))
         .of("master", format!("repl-backlog-size {backlog}"))

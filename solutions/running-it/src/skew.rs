@@ -45,9 +45,11 @@ pub struct Weight {
 /// than an equal share, 110 % of that slot. The memory of a key is what `MEMORY USAGE` says.
 pub fn survey(probe: &mut dyn Probe) -> Survey {
     // <exercise 10.10 survey>
+    // The budget of commands allows only one pass over the keys, so all findings come from that pass.
     let keys = walk(probe);
-    let name = |key: Option<&Key>| key.map_or(String::new(), |key| key.name.clone());
     let slots = weights(&keys);
+
+    let name = |key: Option<&Key>| key.map_or(String::new(), |key| key.name.clone());
     Survey {
         heavy: heaviest(&slots),
         big: name(keys.iter().max_by_key(|key| key.bytes)),
@@ -62,17 +64,22 @@ pub fn walk(probe: &mut dyn Probe) -> Vec<Key> {
     // <exercise 10.10 walk>
     let mut keys = Vec::new();
     for master in 0..probe.masters() {
+        // `SCAN` covers only the node that gets it, so each master has its own cursor.
         let mut cursor = "0".to_string();
         loop {
             let Frame::Array(page) = probe.ask(master, &format!("SCAN {cursor} COUNT 100")) else { break };
             let [next, Frame::Array(names)] = &page[..] else { break };
+
             for name in names.iter().map(text) {
                 let slot = number(&probe.ask(master, &format!("CLUSTER KEYSLOT {name}")));
                 let bytes = number(&probe.ask(master, &format!("MEMORY USAGE {name}")));
                 let used = number(&probe.ask(master, &format!("OBJECT FREQ {name}")));
-                let slot = u16::try_from(slot).ok().and_then(Slot::new);
-                keys.extend(slot.map(|slot| Key { name, master, slot, bytes, used }));
+                if let Some(slot) = u16::try_from(slot).ok().and_then(Slot::new) {
+                    keys.push(Key { name, master, slot, bytes, used });
+                }
             }
+
+            // A page can be short or even empty in the middle of a scan. Only cursor 0 marks the end.
             cursor = text(next);
             if cursor == "0" {
                 break;
@@ -120,30 +127,36 @@ pub fn heaviest(slots: &BTreeMap<Slot, Weight>) -> Vec<Slot> {
 pub fn plan(masters: usize, slots: &BTreeMap<Slot, Weight>) -> Vec<Move> {
     // <exercise 10.10 plan>
     let mut loads = vec![0; masters];
-    slots.values().for_each(|weight| loads[weight.master] += weight.bytes);
+    for weight in slots.values() {
+        loads[weight.master] += weight.bytes;
+    }
+
+    // A slot cannot be split, so the owner of the largest one may have to exceed an equal share.
     let total: u64 = loads.iter().sum();
     let heaviest = slots.values().map(|weight| weight.bytes).max().unwrap_or(0);
     let bound = (total / masters.max(1) as u64).max(heaviest);
+
     let mut moves: Vec<Move> = Vec::new();
     loop {
-        let (fullest, emptiest) = (
-            (0..masters).max_by_key(|master| loads[*master]),
-            (0..masters).min_by_key(|master| loads[*master]),
-        );
-        let (Some(from), Some(to)) = (fullest, emptiest) else { return moves };
+        let Some(from) = (0..masters).max_by_key(|&master| loads[master]) else { return moves };
+        let Some(to) = (0..masters).min_by_key(|&master| loads[master]) else { return moves };
+
+        // Every move costs a migration, so 105 % of the bound is even enough.
         if loads[from] <= bound + bound / 20 {
             return moves;
         }
-        let gap = (loads[from] - loads[to]) / 2;
-        let fits = |(slot, weight): &(&Slot, &Weight)| {
-            let moved = moves.iter().any(|one| one.slot == **slot);
-            weight.master == from && !moved && weight.bytes <= gap
-        };
-        let best = slots.iter().filter(fits).max_by_key(|(_, weight)| weight.bytes);
-        let Some((slot, weight)) = best else { return moves };
+
+        // A slot of more than half the difference would make the receiver the fuller of the two. Of the
+        // others, the largest does the most for one migration.
+        let max_bytes = (loads[from] - loads[to]) / 2;
+        let has_moved = |slot: Slot| moves.iter().any(|planned| planned.slot == slot);
+        let movable = slots.iter().filter(|&(&slot, weight)| weight.master == from && !has_moved(slot));
+        let fitting = movable.filter(|(_, weight)| weight.bytes <= max_bytes);
+        let Some((&slot, weight)) = fitting.max_by_key(|(_, weight)| weight.bytes) else { return moves };
+
         loads[from] -= weight.bytes;
         loads[to] += weight.bytes;
-        moves.push(Move { slot: *slot, from, to });
+        moves.push(Move { slot, from, to });
     }
     // </exercise>
 }

@@ -13,6 +13,8 @@ use drill::{Schedule, cut, fast, mend, slow};
 /// start. The schedule may use cuts, slow links and repairs: at most twenty events, within a minute.
 pub fn reads_stale() -> Schedule {
     // <exercise 10.6 reads_stale>
+    // A cut closes no connection, so the replica notices it only after `repl-timeout`. These 12.5 s are
+    // longer than the required ten, and shorter than that timeout.
     Schedule::new()
         .at(Millis(5_000), cut(&["master"], &["replica-1"]))
         .at(Millis(17_500), mend(&["master"], &["replica-1"]))
@@ -22,6 +24,8 @@ pub fn reads_stale() -> Schedule {
 /// Like [`reads_stale`], but `master_last_io_seconds_ago` must also be at most 1 at the stale read.
 pub fn reads_stale_unnoticed() -> Schedule {
     // <exercise 10.6 reads_stale_unnoticed>
+    // The replica measures when data last arrived, not how old they are. On a slow link the stream keeps
+    // arriving, 13 s late. The gap at the start is shorter than `repl-timeout`, so the link stays up.
     Schedule::new()
         .at(Millis(5_000), slow(&["master"], &["replica-1"], Millis(13_000)))
         .at(Millis(50_000), fast(&["master"], &["replica-1"]))

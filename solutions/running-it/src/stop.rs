@@ -14,10 +14,16 @@ use drill::{Map, REST, Schedule, cut};
 /// twenty seconds, starting thirty seconds after the last event.
 pub fn stops_the_cluster(map: &Map) -> Schedule {
     // <exercise 10.7>
+    // A node serves only while it reaches a majority of the masters, and replicas do not count towards one.
+    // So all replicas can stay connected, with at most half of the masters. Those cannot elect anyone either.
     let masters = map.masters();
-    // The masters that stay connected are not a majority, and replicas do not count towards one.
-    let stay = masters.len() / 2;
-    let leave = masters.iter().skip(stay);
-    leave.fold(Schedule::new(), |schedule, master| schedule.at(Millis(1_000), cut(&[*master], &[REST])))
+    let connected_masters = masters.len() / 2;
+
+    // Each of the others is isolated, because together they could be a majority.
+    let mut schedule = Schedule::new();
+    for &master in &masters[connected_masters..] {
+        schedule = schedule.at(Millis(1_000), cut(&[master], &[REST]));
+    }
+    schedule
     // </exercise>
 }
