@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use core_types::{Broken, Epoch, Millis, Rng};
+use score::why;
 use trace::Trace;
 
 use super::adapters::{NODE_TIMEOUT, UnderTest};
@@ -42,7 +43,7 @@ fn show_view(view: &View) -> String {
     parts.extend(view.too_old.then(|| "data too old".into()));
     match view.by_hand {
         ByHand::No => {}
-        ByHand::Begun => parts.push("by hand".into()),
+        ByHand::Begun => parts.push("by hand, begun".into()),
         ByHand::Ready => parts.push("by hand, ready".into()),
     }
     parts.extend((view.node_timeout != NODE_TIMEOUT).then(|| format!("node timeout {}", view.node_timeout)));
@@ -109,8 +110,30 @@ fn vote(trace: &mut Trace, candidate: &mut Candidate, now: u64, voter: char, has
     trace.note(Millis(now), None, format!("{input}: {result}"));
 }
 
+const SCHEDULES: &str = "A new attempt starts `view.delay` from now, so that the FAIL reaches the voters \
+    first, and a sibling with more data can ask earlier.";
+const ASKS: &str = "The replica waits until exactly its start time, and then asks in the current epoch plus \
+    one, because the voters may have used the current one.";
+const MAJORITY: &str = "A win needs the votes of more than half of all voters, dead or alive, because only \
+    then must any two winners share a voter.";
+const EXPIRES: &str = "More than `auth_timeout` (2000ms) after the start time (30700ms), the voters may \
+    vote for a sibling, so the attempt neither asks nor wins, even with a majority.";
+const RETRIES: &str = "A new attempt is scheduled once more than `retry_time` (4000ms) has passed since the \
+    old start time (30700ms), because until then the voters may still refuse this shard.";
+
+/// Schedules an attempt at `now`, and runs it up to its request.
+fn start_election(trace: &mut Trace, now: u64, view: &View) -> Candidate {
+    let mut c = Candidate::default();
+    why(trace, SCHEDULES);
+    run_step(trace, &mut c, now, view);
+    why(trace, ASKS);
+    run_step(trace, &mut c, now + view.delay.0, view);
+    c
+}
+
 pub(super) fn elections(trace: &mut Trace) -> Result<(), Broken> {
-    trace.title = "a replica stands for election".into();
+    trace.title =
+        "a replica stands for election; by default 3 voters, node timeout 1000ms, delay 700ms".into();
     let view = View {
         has_cause: true,
         master_failed: true,
@@ -123,126 +146,233 @@ pub(super) fn elections(trace: &mut Trace) -> Result<(), Broken> {
         voters: 3,
         node_timeout: Millis(1000),
     };
-    let epoch = |epoch| View { current_epoch: Epoch(epoch), ..view };
-    trace.note(Millis(0), None, "three voters, node timeout 1000ms, a delay of 700ms");
     all_goes_well(trace, &view);
-
-    trace.note(Millis(10_000), None, "2. a majority of four voters, one of them the dead master");
-    let mut c = Candidate::default();
-    let four = View { voters: 4, ..view };
-    run_step(trace, &mut c, 10_000, &four);
-    run_step(trace, &mut c, 10_700, &four);
-    vote(trace, &mut c, 10_710, 'a', true, 8);
-    vote(trace, &mut c, 10_720, 'b', true, 8);
-    run_step(trace, &mut c, 10_720, &View { current_epoch: Epoch(8), ..four });
-    vote(trace, &mut c, 10_730, 'c', true, 8);
-    run_step(trace, &mut c, 10_730, &View { current_epoch: Epoch(8), ..four });
-
-    trace.note(Millis(20_000), None, "3. siblings with more data appear");
-    let mut c = Candidate::default();
-    run_step(trace, &mut c, 20_000, &view);
-    run_step(trace, &mut c, 20_100, &View { rank: 2, ..view });
-    run_step(trace, &mut c, 20_200, &View { rank: 1, ..view });
-    run_step(trace, &mut c, 22_699, &View { rank: 2, ..view });
-    run_step(trace, &mut c, 22_700, &View { rank: 2, ..view });
-    run_step(trace, &mut c, 22_800, &View { rank: 3, ..epoch(8) });
-    trace.note(Millis(25_000), None, "two are ahead from the start: its delay has reckoned with them");
-    let mut c = Candidate::default();
-    let behind = |rank| View { rank, delay: Millis(2700), ..view };
-    for (at, rank) in [(25_000, 2), (25_100, 2), (25_200, 3), (28_699, 3), (28_700, 3)] {
-        run_step(trace, &mut c, at, &behind(rank));
-    }
-
-    trace.note(Millis(30_000), None, "4. no voter answers, and it tries again");
-    let mut c = Candidate::default();
-    run_step(trace, &mut c, 30_000, &view);
-    run_step(trace, &mut c, 30_700, &view);
-    for at in [32_700, 32_701] {
-        run_step(trace, &mut c, at, &epoch(8));
-    }
-    vote(trace, &mut c, 32_710, 'a', true, 8);
-    vote(trace, &mut c, 32_710, 'b', true, 8);
-    for at in [32_720, 34_700, 34_701, 35_401] {
-        run_step(trace, &mut c, at, &epoch(9));
-    }
-    vote(trace, &mut c, 35_410, 'a', true, 8);
-    vote(trace, &mut c, 35_420, 'b', true, 10);
-    run_step(trace, &mut c, 35_430, &epoch(10));
-
-    trace.note(Millis(40_000), None, "5. it wakes up too late");
-    let mut c = Candidate::default();
-    run_step(trace, &mut c, 40_000, &view);
-    run_step(trace, &mut c, 42_701, &view);
-    let accepted = [Act::Postpone { by: RANK_DELAY, rank: 1 }, Act::Wait(Reason::Expired)];
-    run_choice(trace, &c, 42_800, &View { rank: 1, ..view }, accepted);
-    run_step(trace, &mut c, 44_701, &view);
+    four_voters(trace, &view);
+    siblings_ahead(trace, &view);
+    no_answer(trace, &view);
+    wakes_up_late(trace, &view);
     reasons_to_do_nothing(trace, &view);
     with_an_operator(trace, &view);
-
-    trace.note(Millis(80_000), None, "8. a short node timeout: an election still lasts at least two seconds");
-    let mut c = Candidate::default();
-    for (at, current) in [(80_000, 7), (80_700, 7), (82_700, 8), (82_701, 8), (84_700, 8), (84_701, 8)] {
-        run_step(trace, &mut c, at, &View { node_timeout: Millis(300), ..epoch(current) });
-    }
+    short_timeout(trace, &view);
     five_voters(trace, &view);
     clock_set_back(trace, &view);
+    later_epoch(trace, &view);
     Ok(())
+}
+
+fn in_epoch(epoch: u64, view: &View) -> View {
+    View { current_epoch: Epoch(epoch), ..*view }
 }
 
 fn all_goes_well(trace: &mut Trace, view: &View) {
     trace.note(Millis(0), None, "1. all goes well");
     let mut c = Candidate::default();
+    why(
+        trace,
+        "The replica has not asked yet, so this vote answers an earlier attempt, and its voter may choose a \
+         sibling in the next one.",
+    );
     vote(trace, &mut c, 0, 'a', true, 7);
-    for at in [0, 100, 699, 700] {
+    why(trace, SCHEDULES);
+    run_step(trace, &mut c, 0, view);
+    why(trace, ASKS);
+    for at in [100, 699, 700] {
         run_step(trace, &mut c, at, view);
     }
-    let view = View { current_epoch: Epoch(8), ..*view };
+
+    let view = in_epoch(8, view);
+    why(
+        trace,
+        "The replica records its request in `asked` and then waits for votes, because a second request \
+         would start a new epoch before they arrive.",
+    );
     run_step(trace, &mut c, 710, &view);
+    why(
+        trace,
+        "A vote counts, and is recorded, only if a master with slots gave it in the epoch of the request, \
+         because the majority is counted among those masters.",
+    );
     vote(trace, &mut c, 720, 'a', true, 8);
     vote(trace, &mut c, 730, 'x', false, 8);
+    why(
+        trace,
+        "A vote from an epoch before the request's is neither counted nor recorded, because its voter may \
+         choose a sibling in this epoch.",
+    );
     vote(trace, &mut c, 740, 'b', true, 7);
+    why(trace, MAJORITY);
     run_step(trace, &mut c, 745, &view);
     vote(trace, &mut c, 750, 'c', true, 8);
+    why(
+        trace,
+        "Two of three voters are a majority, so the replica wins, in the epoch in which it asked: no \
+         sibling can also have a majority in that epoch.",
+    );
     run_step(trace, &mut c, 750, &view);
 }
 
-/// With three or four voters, several wrong formulas for the majority give the same result.
-fn five_voters(trace: &mut Trace, view: &View) {
-    trace.note(Millis(90_000), None, "9. a majority of five voters");
+fn four_voters(trace: &mut Trace, view: &View) {
+    trace.note(Millis(10_000), None, "2. a majority of four voters, one of them the dead master");
+    let four = View { voters: 4, ..*view };
+    let mut c = start_election(trace, 10_000, &four);
+    why(trace, MAJORITY);
+    vote(trace, &mut c, 10_710, 'a', true, 8);
+    vote(trace, &mut c, 10_720, 'b', true, 8);
+    run_step(trace, &mut c, 10_720, &in_epoch(8, &four));
+    vote(trace, &mut c, 10_730, 'c', true, 8);
+    run_step(trace, &mut c, 10_730, &in_epoch(8, &four));
+}
+
+fn siblings_ahead(trace: &mut Trace, view: &View) {
+    trace.note(Millis(20_000), None, "3. siblings with more data appear");
     let mut c = Candidate::default();
-    let five = View { voters: 5, ..*view };
-    for at in [90_000, 90_700] {
-        run_step(trace, &mut c, at, &five);
+    why(trace, SCHEDULES);
+    run_step(trace, &mut c, 20_000, view);
+    why(
+        trace,
+        "Each sibling that is newly ahead delays the start time `at` by `RANK_DELAY`, so that the replica \
+         with the most data can ask first.",
+    );
+    run_step(trace, &mut c, 20_100, &View { rank: 2, ..*view });
+    why(
+        trace,
+        "The start time (22700ms) already allows for rank 2, so the replica keeps both: it never asks \
+         earlier than planned, and never waits twice for one sibling.",
+    );
+    run_step(trace, &mut c, 20_200, &View { rank: 1, ..*view });
+    run_step(trace, &mut c, 22_699, &View { rank: 2, ..*view });
+    run_step(trace, &mut c, 22_700, &View { rank: 2, ..*view });
+    why(trace, "The replica has already asked, so postponing could no longer let a sibling ask first.");
+    run_step(trace, &mut c, 22_800, &View { rank: 3, ..in_epoch(8, view) });
+
+    why(
+        trace,
+        "The delay already allows for the rank at the time of scheduling, so the replica records that rank, \
+         and waits longer only for its increase.",
+    );
+    trace.note(
+        Millis(25_000),
+        None,
+        "a new attempt: two siblings are ahead from the start, so the delay is 2700ms",
+    );
+    let mut c = Candidate::default();
+    let behind = |rank| View { rank, delay: Millis(2700), ..*view };
+    for (at, rank) in [(25_000, 2), (25_100, 2), (25_200, 3), (28_699, 3), (28_700, 3)] {
+        run_step(trace, &mut c, at, &behind(rank));
     }
-    for (at, voter) in [(90_710, 'a'), (90_720, 'b'), (90_730, 'c')] {
-        vote(trace, &mut c, at, voter, true, 8);
-        run_step(trace, &mut c, at, &View { current_epoch: Epoch(8), ..five });
+
+    why(trace, SCHEDULES);
+    trace.note(Millis(29_000), None, "a new attempt: the rank grows just after the start time");
+    let mut c = Candidate::default();
+    run_step(trace, &mut c, 29_000, view);
+    why(
+        trace,
+        "The start time (29700ms) has passed, but the replica has not asked yet, so it still postpones: a \
+         win of the sibling with more data loses fewer writes.",
+    );
+    for at in [29_750, 29_800] {
+        run_step(trace, &mut c, at, &View { rank: 1, ..*view });
     }
 }
 
-fn clock_set_back(trace: &mut Trace, view: &View) {
-    trace.note(Millis(100_000), None, "10. the clock is set back by two seconds after the request");
-    let mut c = Candidate::default();
-    for at in [100_000, 100_700] {
-        run_step(trace, &mut c, at, view);
+fn no_answer(trace: &mut Trace, view: &View) {
+    trace.note(Millis(30_000), None, "4. no voter answers, and it tries again");
+    let mut c = start_election(trace, 30_000, view);
+    why(trace, EXPIRES);
+    for at in [32_700, 32_701] {
+        run_step(trace, &mut c, at, &in_epoch(8, view));
     }
-    let view = View { current_epoch: Epoch(8), ..*view };
-    run_choice(trace, &c, 98_800, &view, [Act::Wait(Reason::Delay), Act::Wait(Reason::Votes)]);
+    why(
+        trace,
+        "`hear_vote` is not given the time, so it records a late vote like any other, and `step` keeps an \
+         expired attempt from winning.",
+    );
+    vote(trace, &mut c, 32_710, 'a', true, 8);
+    vote(trace, &mut c, 32_710, 'b', true, 8);
+    why(trace, EXPIRES);
+    run_step(trace, &mut c, 32_720, &in_epoch(9, view));
+    why(trace, RETRIES);
+    for at in [34_700, 34_701] {
+        run_step(trace, &mut c, at, &in_epoch(9, view));
+    }
+
+    why(
+        trace,
+        "A new attempt forgets the old request and its votes, and asks in the current epoch plus one, \
+         because those voters may choose a sibling this time.",
+    );
+    run_step(trace, &mut c, 35_401, &in_epoch(9, view));
+    why(
+        trace,
+        "Only votes for the request in epoch 10 count now, because a master that voted in epoch 8 may \
+         choose a sibling in this one.",
+    );
+    vote(trace, &mut c, 35_410, 'a', true, 8);
+    vote(trace, &mut c, 35_420, 'b', true, 10);
+    run_step(trace, &mut c, 35_430, &in_epoch(10, view));
+}
+
+fn wakes_up_late(trace: &mut Trace, view: &View) {
+    trace.note(Millis(40_000), None, "5. it wakes up too late");
+    let mut c = Candidate::default();
+    why(trace, SCHEDULES);
+    run_step(trace, &mut c, 40_000, view);
+    why(
+        trace,
+        "An attempt expires `auth_timeout` after its start time (40700ms) even if it has not asked, so a \
+         request now would use up an epoch for votes that cannot count.",
+    );
+    run_step(trace, &mut c, 42_701, view);
+    let accepted = [Act::Postpone { by: RANK_DELAY, rank: 1 }, Act::Wait(Reason::Expired)];
+    run_choice(trace, &c, 42_800, &View { rank: 1, ..*view }, accepted);
+    why(
+        trace,
+        "An attempt that never asked is also replaced once more than `retry_time` has passed since its \
+         start time (40700ms), or the shard would stay without a master.",
+    );
+    run_step(trace, &mut c, 44_701, view);
 }
 
 fn reasons_to_do_nothing(trace: &mut Trace, view: &View) {
     trace.note(Millis(50_000), None, "6. reasons to do nothing");
     let mut c = Candidate::default();
-    let nothing = [
+    why(
+        trace,
+        "Without an operator, a replica stands only if its master owns slots and has failed, and it does \
+         not abstain; otherwise no failover is due.",
+    );
+    for view in [
         View { has_cause: false, ..*view },
         View { master_failed: false, ..*view },
         View { abstains: true, ..*view },
-        View { too_old: true, ..*view },
-        View { has_cause: false, too_old: true, ..*view },
-    ];
-    for view in &nothing {
-        run_step(trace, &mut c, 50_000, view);
+    ] {
+        run_step(trace, &mut c, 50_000, &view);
     }
+    why(
+        trace,
+        "Promoting old data would discard many writes, so the replica does not stand, and reports `DataAge` \
+         to tell the operator why the shard stays down.",
+    );
+    let too_old = View { too_old: true, ..*view };
+    run_step(trace, &mut c, 50_000, &too_old);
+    why(
+        trace,
+        "The node logs `DataAge` as the reason for an outage, which would mislead the operator if the \
+         replica would not stand with fresh data either.",
+    );
+    for view in [
+        View { has_cause: false, ..too_old },
+        View { master_failed: false, ..too_old },
+        View { abstains: true, ..too_old },
+    ] {
+        run_step(trace, &mut c, 50_000, &view);
+    }
+
+    why(
+        trace,
+        "A replica that may not stand keeps its state, here the start time 51700ms, because a new delay \
+         after each interruption would prolong the outage.",
+    );
     trace.note(
         Millis(51_000),
         None,
@@ -258,21 +388,114 @@ fn with_an_operator(trace: &mut Trace, view: &View) {
     trace.note(Millis(60_000), None, "7. an operator asks for a failover");
     let mut c = Candidate::default();
     let alive = View { master_failed: false, abstains: true, too_old: true, rank: 2, ..*view };
+    why(
+        trace,
+        "While a manual failover is only `Begun`, the replica has not caught up, so replacing its live \
+         master would lose writes.",
+    );
     run_step(trace, &mut c, 60_000, &View { by_hand: ByHand::Begun, ..alive });
+    why(
+        trace,
+        "The operator has chosen this replica, so once `Ready` it stands despite a live master, `abstains` \
+         and `too_old`, with no delay and with rank 0.",
+    );
     let ready = View { by_hand: ByHand::Ready, ..alive };
-    for at in [60_200, 60_200] {
-        run_step(trace, &mut c, at, &ready);
-    }
+    run_step(trace, &mut c, 60_200, &ready);
+    why(
+        trace,
+        "A manual failover is never postponed, because the master's clients are waiting, and its request is \
+         forced, or the voters would refuse while the master is alive.",
+    );
+    run_step(trace, &mut c, 60_200, &ready);
+    why(trace, MAJORITY);
     for voter in ['a', 'b'] {
         vote(trace, &mut c, 60_210, voter, true, 8);
     }
-    run_step(trace, &mut c, 60_210, &View { current_epoch: Epoch(8), ..ready });
+    run_step(trace, &mut c, 60_210, &in_epoch(8, &ready));
+
+    why(
+        trace,
+        "The master has failed, so the replica stands even with `Begun`, or the shard would stay down; it \
+         gets no delay, rank 0 and a forced request.",
+    );
     trace.note(Millis(70_000), None, "the master fails during a failover by hand");
     let mut c = Candidate::default();
     let begun = View { by_hand: ByHand::Begun, rank: 2, ..*view };
     for at in [70_000, 70_000] {
         run_step(trace, &mut c, at, &begun);
     }
+    why(
+        trace,
+        "With `Begun`, `abstains` and `too_old` apply as they do without an operator, because the replica \
+         has not caught up with its master; only `Ready` overrides them.",
+    );
+    for view in [View { abstains: true, ..begun }, View { too_old: true, ..begun }] {
+        run_step(trace, &mut Candidate::default(), 72_000, &view);
+    }
+
+    why(trace, SCHEDULES);
+    trace.note(Millis(75_000), None, "a new attempt: a failover by hand begins during the delay");
+    let mut c = Candidate::default();
+    run_step(trace, &mut c, 75_000, view);
+    why(
+        trace,
+        "A manual failover changes the delay only of a new attempt, so this one, which was scheduled before \
+         it, asks at 75700ms as planned, with a forced request.",
+    );
+    for at in [75_100, 75_700] {
+        run_step(trace, &mut c, at, &begun);
+    }
+}
+
+fn short_timeout(trace: &mut Trace, view: &View) {
+    trace.note(Millis(80_000), None, "8. a short node timeout: an election still lasts at least two seconds");
+    let view = View { node_timeout: Millis(300), ..*view };
+    let mut c = start_election(trace, 80_000, &view);
+    why(
+        trace,
+        "From the start time (80700ms), votes count for at least 2000ms and the retry takes twice that, or \
+         with a short node timeout every attempt could expire before its votes arrive.",
+    );
+    for at in [82_700, 82_701, 84_700, 84_701] {
+        run_step(trace, &mut c, at, &in_epoch(8, &view));
+    }
+}
+
+/// With three or four voters, several wrong formulas for the majority give the same result.
+fn five_voters(trace: &mut Trace, view: &View) {
+    trace.note(Millis(90_000), None, "9. a majority of five voters");
+    let five = View { voters: 5, ..*view };
+    let mut c = start_election(trace, 90_000, &five);
+    why(trace, MAJORITY);
+    for (at, voter) in [(90_710, 'a'), (90_720, 'b'), (90_730, 'c')] {
+        vote(trace, &mut c, at, voter, true, 8);
+        run_step(trace, &mut c, at, &in_epoch(8, &five));
+    }
+}
+
+fn clock_set_back(trace: &mut Trace, view: &View) {
+    trace.note(Millis(100_000), None, "10. the clock is set back by two seconds after the request");
+    let c = start_election(trace, 100_000, view);
+    why(
+        trace,
+        "The start time is ahead of the clock again, so the attempt has not expired, and the replica keeps \
+         waiting; `now.since(at)` is zero then.",
+    );
+    run_choice(trace, &c, 98_800, &in_epoch(8, view), [Act::Wait(Reason::Delay), Act::Wait(Reason::Votes)]);
+}
+
+fn later_epoch(trace: &mut Trace, view: &View) {
+    trace.note(Millis(110_000), None, "11. another election raises the current epoch meanwhile");
+    let mut c = start_election(trace, 110_000, view);
+    why(
+        trace,
+        "The votes are for the epoch in which the replica asked, so it wins that one: a later current epoch \
+         may have a winner of its own.",
+    );
+    for voter in ['a', 'b'] {
+        vote(trace, &mut c, 110_710, voter, true, 8);
+    }
+    run_step(trace, &mut c, 110_720, &in_epoch(9, view));
 }
 
 /// Tests one candidate with random inputs or, for every fourth seed, simulates a whole election.

@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
-use core_types::{Broken, Epoch, Rng, Slot};
+use core_types::{Broken, Epoch, NodeId, Rng, Slot};
+use score::why;
 use trace::Trace;
 
 use super::lab::claims::{Loss, behind, follows, won};
@@ -14,38 +15,61 @@ use super::support::{
 /// Slot owners, as (slots, owner, the owner's configuration epoch).
 type Owners<'a> = &'a [(RangeInclusive<u16>, char, u64)];
 
-fn show_claim(trace: &mut Trace, owners: Owners<'_>, by: char, epoch: u64, claimed: &[u16], moving: &[u16]) {
-    // A node records the claimant's epoch before it looks at the claim.
-    let table: Vec<_> = owners
-        .iter()
-        .map(|&(ref range, name, held)| {
-            (range, id(name), Epoch(if name == by { held.max(epoch) } else { held }))
+/// A claim, and the state of the node that receives it.
+struct Claim<'a> {
+    owners: Owners<'a>,
+    by: char,
+    epoch: u64,
+    slots: &'a [u16],
+    importing: &'a [u16],
+}
+
+impl Claim<'_> {
+    /// The owners as the answer sees them. A node records the claimant's epoch before it looks at the claim.
+    fn table(&self) -> impl Iterator<Item = (&RangeInclusive<u16>, char, u64)> {
+        self.owners.iter().map(|&(ref range, name, held)| {
+            (range, name, if name == self.by { held.max(self.epoch) } else { held })
         })
-        .collect();
-    let set = slot_set(claimed.iter().copied());
-    let importing = |slot: Slot| moving.contains(&slot.number());
-    let owner = |slot: Slot| {
-        table.iter().find(|(range, ..)| range.contains(&slot.number())).map(|&(_, id, held)| (id, held))
-    };
-    let shown =
-        table.iter().map(|(range, id, held)| format!("{}:{}@{held}", show_range(range), short_id(id)));
-    let text = format!(
-        "owners {}; {by} claims {} in epoch {epoch}",
-        list(shown),
-        show_slots(claimed.iter().copied())
-    );
-    let moves = if moving.is_empty() { String::new() } else { format!(" (we import {})", list(moving)) };
-    let mut taken = score::with_input(format_args!("`won` with {text}{moves}"), || {
-        won(&set, id(by), Epoch(epoch), owner, importing)
+    }
+
+    fn owner(&self, slot: Slot) -> Option<(NodeId, Epoch)> {
+        let (_, name, held) = self.table().find(|(range, ..)| range.contains(&slot.number()))?;
+        Some((id(name), Epoch(held)))
+    }
+
+    fn show(&self) -> String {
+        let owners =
+            list(self.table().map(|(range, name, held)| format!("{}:{name}@{held}", show_range(range))));
+        let slots = show_slots(self.slots.iter().copied());
+        format!("owners {owners}; {} claims {slots} in epoch {}", self.by, self.epoch)
+    }
+}
+
+fn show_won(trace: &mut Trace, claim: &Claim<'_>) {
+    let mut text = claim.show();
+    if !claim.importing.is_empty() {
+        text += &format!(" (we import {})", list(claim.importing));
+    }
+    let claimed = slot_set(claim.slots.iter().copied());
+    let importing = |slot: Slot| claim.importing.contains(&slot.number());
+    let mut taken = score::with_input(format_args!("`won` with {text}"), || {
+        won(&claimed, id(claim.by), Epoch(claim.epoch), |slot| claim.owner(slot), importing)
     });
     taken.sort_unstable();
-    trace.call(format!("{text}{moves}"), format!("wins {}", show_slots(taken.into_iter().map(Slot::number))));
-    let newer = owners.iter().filter(|(range, owner, held)| {
-        *owner != by && *held > epoch && claimed.iter().any(|slot| range.contains(slot))
+    trace.call(text, format!("wins {}", show_slots(taken.into_iter().map(Slot::number))));
+}
+
+fn show_update(trace: &mut Trace, claim: &Claim<'_>) {
+    let newer = claim.owners.iter().filter(|(range, owner, held)| {
+        *owner != claim.by && *held > claim.epoch && claim.slots.iter().any(|slot| range.contains(slot))
     });
     let newer: BTreeSet<char> = newer.map(|&(_, owner, _)| owner).collect();
-    let update =
-        score::with_input(format_args!("`behind` with {text}"), || behind(&set, id(by), Epoch(epoch), owner));
+
+    let text = claim.show();
+    let claimed = slot_set(claim.slots.iter().copied());
+    let update = score::with_input(format_args!("`behind` with {text}"), || {
+        behind(&claimed, id(claim.by), Epoch(claim.epoch), |slot| claim.owner(slot))
+    });
     let update = match update.as_ref().map(short_id) {
         None => "no update".into(),
         // All correct answers produce the same trace line.
@@ -66,40 +90,81 @@ fn show_loss(trace: &mut Trace, loss: Loss, may_migrate: bool) {
     trace.call(text, if follows(&loss, may_migrate) { "follow it" } else { "stay" });
 }
 
+// The reasons for the results of `won`.
+const GREATER_WINS: &str = "A claim takes a slot only from an owner with a smaller epoch, because a master \
+    that was replaced could otherwise take its slots back.";
+const EQUAL_STAYS: &str = "With equal epochs the owner stays, because the slot would otherwise switch \
+    between the two masters with every heartbeat.";
+const SLOT_BY_SLOT: &str = "Each slot is decided by itself: it changes owner if it has none, or if another \
+    node owns it with a smaller epoch, because then no newer claim competes.";
+const IMPORTING: &str = "No claim wins a slot that this node is importing, whether it has an owner or not, \
+    because `CLUSTER SETSLOT` assigns it after the migration.";
+const NO_SLOTS: &str = "A claim affects only the slots that it names, so a master without slots neither \
+    wins one nor is out of date.";
+
+// The reasons for the results of `behind`.
+const OUTDATED: &str = "If any claimed slot has another owner with a greater epoch, the UPDATE names that \
+    owner, or the claimant would keep serving a slot that it has lost.";
+const UP_TO_DATE: &str = "No claimed slot has an owner with a greater epoch than the claim's, so an UPDATE \
+    would tell the claimant nothing that it must accept.";
+const DELAYED: &str = "A delayed packet makes the claimant look like a newer owner of its own slot, but an \
+    UPDATE names only another node that has replaced it.";
+
 pub(super) fn claims(trace: &mut Trace) -> Result<(), Broken> {
-    *trace = Trace::table("claims");
+    *trace = Trace::table("claims; 1:a@4 means that a owns slot 1, with configuration epoch 4");
     let owners: Owners<'_> = &[(1..=1, 'a', 4), (2..=2, 'b', 9), (3..=3, 'c', 1)];
-    for (by, epoch, claimed, moving) in [
-        ('c', 3, vec![1, 2], vec![]),
-        ('c', 4, vec![1], vec![]),
-        ('c', 5, vec![0, 1, 2, 3], vec![]),
-        ('c', 10, vec![1, 2], vec![]),
-        ('c', 10, vec![1, 2], vec![2]),
-        ('c', 5, vec![0], vec![0]),
-        ('a', 2, vec![1], vec![]),
-        ('a', 3, vec![1, 2], vec![]),
-        ('d', 0, vec![0, 1, 2, 3], vec![]),
-        ('c', 5, vec![], vec![]),
-    ] {
-        show_claim(trace, owners, by, epoch, &claimed, &moving);
-    }
+    let claim = |by, epoch, slots| Claim { owners, by, epoch, slots, importing: &[] };
     // A single migrated slot can be anywhere among thousands.
     let shard: Owners<'_> =
         &[(10_923..=16_000, 'a', 4), (16_001..=16_001, 'b', 9), (16_002..=16_383, 'a', 4)];
-    show_claim(trace, shard, 'c', 5, &Vec::from_iter(10_923..=16_383), &[]);
-    let lost = Loss { lost: 10, left: 0, claimed: 10 };
-    for (loss, may_migrate) in [
-        (lost, true),
-        (lost, false),
-        (Loss { claimed: 30, ..lost }, true),
-        (Loss { claimed: 30, ..lost }, false),
-        (Loss { left: 1, ..lost }, true),
-        (Loss { lost: 0, left: 0, claimed: 5 }, true),
-        (Loss { lost: 0, left: 0, claimed: 0 }, false),
+    let shard_slots = Vec::from_iter(10_923..=16_383);
+    for (claim, why_won, why_update) in [
+        (claim('c', 3, &[1, 2]), GREATER_WINS, OUTDATED),
+        (claim('c', 4, &[1]), EQUAL_STAYS, UP_TO_DATE),
+        (claim('c', 5, &[0, 1, 2, 3]), SLOT_BY_SLOT, OUTDATED),
+        (claim('c', 10, &[1, 2]), SLOT_BY_SLOT, UP_TO_DATE),
+        (Claim { importing: &[2], ..claim('c', 10, &[1, 2]) }, IMPORTING, UP_TO_DATE),
+        (Claim { importing: &[0], ..claim('c', 5, &[0]) }, IMPORTING, UP_TO_DATE),
+        (claim('a', 2, &[1]), SLOT_BY_SLOT, DELAYED),
+        (claim('a', 3, &[1, 2]), SLOT_BY_SLOT, OUTDATED),
+        (claim('d', 0, &[0, 1, 2, 3]), SLOT_BY_SLOT, OUTDATED),
+        (claim('c', 5, &[]), NO_SLOTS, NO_SLOTS),
+        (Claim { owners: shard, ..claim('c', 5, &shard_slots) }, SLOT_BY_SLOT, OUTDATED),
     ] {
-        show_loss(trace, loss, may_migrate);
+        why(trace, why_won);
+        show_won(trace, &claim);
+        why(trace, why_update);
+        show_update(trace, &claim);
     }
+    losses(trace);
     Ok(())
+}
+
+fn losses(trace: &mut Trace) {
+    let lost = Loss { lost: 10, left: 0, claimed: 10 };
+    why(
+        trace,
+        "A claimant that has taken our last slots, and claims no others, has replaced our master in this \
+         shard, so we follow it even if replica migration is off.",
+    );
+    show_loss(trace, lost, true);
+    show_loss(trace, lost, false);
+    why(
+        trace,
+        "A claimant with more slots than it took from us belongs to another shard, so we follow it if \
+         replica migration is allowed, and only then.",
+    );
+    show_loss(trace, Loss { claimed: 30, ..lost }, true);
+    show_loss(trace, Loss { claimed: 30, ..lost }, false);
+    why(trace, "A shard that has a slot left must keep serving it, so its nodes stay.");
+    show_loss(trace, Loss { left: 1, ..lost }, true);
+    why(
+        trace,
+        "This claim took nothing from us, and a master that never had slots must not become a replica of \
+         the first node that it hears.",
+    );
+    show_loss(trace, Loss { lost: 0, left: 0, claimed: 5 }, true);
+    show_loss(trace, Loss { lost: 0, left: 0, claimed: 0 }, false);
 }
 
 /// Tests random claims, and then checks that the order of claims does not affect the final owners.
@@ -135,7 +200,10 @@ fn random_claim(trace: &mut Trace, rng: &mut Rng, base: u64) {
         }
     }
     let by = one_of(rng, &['a', 'b', 'c', 'd']);
-    show_claim(trace, &owners, by, base + rng.below(8), &claimed, &moving);
+    let claim =
+        Claim { owners: &owners, by, epoch: base + rng.below(8), slots: &claimed, importing: &moving };
+    show_won(trace, &claim);
+    show_update(trace, &claim);
 }
 
 fn check_order_independence(rng: &mut Rng) -> Result<(), Broken> {

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
 use core_types::{Broken, Epoch, Millis, Rng, Slot};
+use score::why;
 use trace::Trace;
 
 use super::adapters::UnderTest;
@@ -171,55 +172,157 @@ pub(super) fn votes(trace: &mut Trace) -> Result<(), Broken> {
     );
     let voted = |millis| Asker::Replica { master_failed: true, voted_at: Some(ago(millis)) };
     let up = Asker::Replica { master_failed: false, voted_at: None };
-    let cases = [
-        GOOD,
-        Case { has_voice: false, ..GOOD },
-        Case { asked: 7, voted: 6, ..GOOD },
-        Case { voted: 8, asker: voted(10), ..GOOD },
-        Case { voted: 8, ..GOOD },
-        Case { asker: up, ..GOOD },
-        Case { asker: up, forced: true, ..GOOD },
-        Case { asker: Asker::Master, ..GOOD },
-        Case { asker: Asker::Master, forced: true, ..GOOD },
-        Case { asker: Asker::OfUnknown, ..GOOD },
-        // The next row tells a missing wait from one that is too short.
-        Case { asker: voted(1000), ..GOOD },
-        Case { asker: voted(29_999), ..GOOD },
-        Case { asker: voted(30_000), ..GOOD },
-        Case { asker: voted(15_001), ..GOOD },
-        Case { asker: voted(1), forced: true, ..GOOD },
-        Case { owners: &[Some(4), Some(3)], ..GOOD },
-        Case { owners: &[Some(3), Some(4)], ..GOOD },
-        Case { owners: &[Some(5), Some(4)], ..GOOD },
-        Case { owners: &[None, Some(2)], ..GOOD },
-        Case { owners: &[None, None], config: 0, ..GOOD },
-        Case { owners: &[None, Some(4)], ..GOOD },
-        Case { owners: &[Some(4), None], ..GOOD },
-        // A shard without slots also holds elections.
-        Case { ranges: &[], owners: &[], ..GOOD },
-        Case { ranges: &[], owners: &[], asker: up, forced: true, ..GOOD },
-        // A single migrated slot can be anywhere among thousands.
-        Case { ranges: &[1..=16_382, 16_383..=16_383], owners: &[Some(3), Some(4)], ..GOOD },
-        Case { ranges: &[0..=776, 777..=777, 778..=5460], owners: &[Some(3), Some(4), Some(3)], ..GOOD },
-        Case { ranges: &[0..=776, 778..=5460], ..GOOD },
-        Case { voted: 3, ..GOOD },
-        Case { owners: &[Some(5), Some(5)], forced: true, ..GOOD },
-        // Several reasons apply, and any of them is accepted.
+
+    why(
+        trace,
+        "Epoch 8 is unused, and no requested slot has an owner newer than the request's configuration \
+         epoch, so a refusal would only keep the shard without a master.",
+    );
+    ask_for_vote(trace, &GOOD);
+    why(
+        trace,
+        "The majority is counted among masters with slots, so if other nodes voted, a few empty ones could \
+         decide the election.",
+    );
+    ask_for_vote(trace, &Case { has_voice: false, ..GOOD });
+    why(
+        trace,
+        "The request's epoch is below the voter's current one, so a vote would reopen an election that a \
+         later one may have replaced.",
+    );
+    ask_for_vote(trace, &Case { asked: 7, voted: 6, ..GOOD });
+    why(
+        trace,
+        "The voter has already voted in epoch 8, and with a second vote two replicas could each have a \
+         majority in that epoch.",
+    );
+    ask_for_vote(trace, &Case { voted: 8, asker: voted(10), ..GOOD });
+    ask_for_vote(trace, &Case { voted: 8, ..GOOD });
+
+    why(
+        trace,
+        "A replica with a broken link must not replace a healthy master, so a master that is up is replaced \
+         only if an operator has forced the request.",
+    );
+    ask_for_vote(trace, &Case { asker: up, ..GOOD });
+    ask_for_vote(trace, &Case { asker: up, forced: true, ..GOOD });
+    why(
+        trace,
+        "Only a replica of a known master has a master to replace, and a forced request lifts only the \
+         condition that this master has failed.",
+    );
+    ask_for_vote(trace, &Case { asker: Asker::Master, ..GOOD });
+    ask_for_vote(trace, &Case { asker: Asker::Master, forced: true, ..GOOD });
+    ask_for_vote(trace, &Case { asker: Asker::OfUnknown, ..GOOD });
+
+    why(
+        trace,
+        "The last candidate needs time to announce a win, so the voter refuses while less than two node \
+         timeouts (30000ms) have passed, and reports the time that is left.",
+    );
+    // The first row tells a missing wait from one that is too short.
+    for elapsed in [1000, 29_999, 30_000, 15_001] {
+        ask_for_vote(trace, &Case { asker: voted(elapsed), ..GOOD });
+    }
+    why(
+        trace,
+        "A forced request lifts only the condition that the master has failed, because a second winner \
+         would still discard the first one's writes.",
+    );
+    ask_for_vote(trace, &Case { asker: voted(1), forced: true, ..GOOD });
+
+    votes_on_slots(trace);
+
+    why(
+        trace,
+        "Any epoch after the last vote is unused, however many elections the voter has missed in between.",
+    );
+    ask_for_vote(trace, &Case { voted: 3, ..GOOD });
+    why(
+        trace,
+        "A forced request lifts only the condition that the master has failed, so it cannot take slots from \
+         an owner with a greater configuration epoch.",
+    );
+    ask_for_vote(trace, &Case { owners: &[Some(5), Some(5)], forced: true, ..GOOD });
+    why(
+        trace,
+        "Each reason to refuse is enough by itself, so any one that applies is accepted, if its numbers are \
+         right.",
+    );
+    for case in [
         Case { has_voice: false, asked: 7, voted: 8, ..GOOD },
         Case { asked: 7, voted: 8, asker: up, ..GOOD },
         Case { voted: 8, asker: up, ..GOOD },
         Case { asker: Asker::Master, owners: &[Some(6), Some(6)], ..GOOD },
         Case { asker: voted(10), owners: &[Some(6), Some(6)], ..GOOD },
-    ];
-    for case in &cases {
-        ask_for_vote(trace, case);
+    ] {
+        ask_for_vote(trace, &case);
     }
+
     trace.note(Millis::ZERO, None, CLOCK_SET_BACK);
+    why(
+        trace,
+        "A vote whose time is ahead of the clock may have been given just now, so it counts as 0ms old, \
+         which is what `now.since(at)` returns.",
+    );
     for at in FUTURE_TIMES {
         let asker = Asker::Replica { master_failed: true, voted_at: Some(at) };
         ask_for_vote(trace, &Case { asker, ..GOOD });
     }
     Ok(())
+}
+
+fn votes_on_slots(trace: &mut Trace) {
+    why(
+        trace,
+        "If any requested slot has an owner newer than the request's configuration epoch, the replica has \
+         missed a change, and its win would take that slot back.",
+    );
+    for owners in [[Some(4), Some(3)], [Some(3), Some(4)], [Some(5), Some(4)]] {
+        ask_for_vote(trace, &Case { owners: &owners, ..GOOD });
+    }
+    why(
+        trace,
+        "A slot without an owner, or with an older one, is not a sign that the replica has missed a change, \
+         so it is no reason to refuse.",
+    );
+    ask_for_vote(trace, &Case { owners: &[None, Some(2)], ..GOOD });
+    ask_for_vote(trace, &Case { owners: &[None, None], config: 0, ..GOOD });
+    why(
+        trace,
+        "A slot without an owner says nothing about the other slots, and the replica's win would take one \
+         of those from a newer owner.",
+    );
+    ask_for_vote(trace, &Case { owners: &[None, Some(4)], ..GOOD });
+    ask_for_vote(trace, &Case { owners: &[Some(4), None], ..GOOD });
+
+    why(
+        trace,
+        "A request without slots can take nothing from a newer owner, and a shard without slots also holds \
+         elections.",
+    );
+    let no_slots = Case { ranges: &[], owners: &[], ..GOOD };
+    let up = Asker::Replica { master_failed: false, voted_at: None };
+    ask_for_vote(trace, &no_slots);
+    ask_for_vote(trace, &Case { asker: up, forced: true, ..no_slots });
+
+    why(
+        trace,
+        "A single migrated slot can be anywhere among thousands, so every requested slot is compared, or \
+         the replica's win would take it back.",
+    );
+    for case in [
+        Case { ranges: &[1..=16_382, 16_383..=16_383], owners: &[Some(3), Some(4)], ..GOOD },
+        Case { ranges: &[0..=776, 777..=777, 778..=5460], owners: &[Some(3), Some(4), Some(3)], ..GOOD },
+    ] {
+        ask_for_vote(trace, &case);
+    }
+    why(
+        trace,
+        "Slot 777 has a newer owner, but the replica does not request it, so its win would take nothing \
+         from that owner.",
+    );
+    ask_for_vote(trace, &Case { ranges: &[0..=776, 778..=5460], ..GOOD });
 }
 
 /// Tests random requests or, for every fourth seed, simulates a whole election.
@@ -304,15 +407,30 @@ fn show_steps(trace: &mut Trace, current: u64, heard: u64, verdict: Answer) -> V
     result
 }
 
+const SAVE_FIRST: &str = "A vote is noted, then saved, and only then sent, in a new epoch or in the current \
+    one, because a voter that forgot it in a crash could vote twice.";
+const RAISE: &str = "The current epoch is the greatest one seen, so even a refused request raises it, or \
+    the voter could later vote in an election that is over.";
+const NO_CHANGE: &str = "A refusal notes and sends nothing, and the current epoch never decreases, because \
+    the voter could otherwise vote in an election that is over.";
+
 pub(super) fn orders(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("what a voter does, in order");
+    why(trace, SAVE_FIRST);
     show_steps(trace, 7, 8, Answer::Grant(Epoch(8)));
     show_steps(trace, 8, 8, Answer::Grant(Epoch(8)));
+    why(trace, RAISE);
     show_steps(trace, 7, 8, Answer::Refuse(Refusal::MasterIsUp));
+    why(trace, NO_CHANGE);
     show_steps(trace, 8, 8, Answer::Refuse(Refusal::AlreadyVoted(Epoch(8))));
     show_steps(trace, 8, 7, Answer::Refuse(Refusal::OldEpoch { asked: Epoch(7), current: Epoch(8) }));
+    why(trace, SAVE_FIRST);
     show_steps(trace, 0, 1, Answer::Grant(Epoch(1)));
-    // The voter has missed several elections.
+    why(
+        trace,
+        "The voter may have missed several elections, so it takes the request's epoch, and not just the one \
+         after its own.",
+    );
     show_steps(trace, 7, 20, Answer::Grant(Epoch(20)));
     for refusal in [
         Refusal::NoVoice,
@@ -322,7 +440,8 @@ pub(super) fn orders(trace: &mut Trace) -> Result<(), Broken> {
         Refusal::TooSoon { wait: Millis(500) },
         Refusal::OldSlots { slot: slot(1), held: Epoch(4), asked: Epoch(3) },
     ] {
-        for heard in [5, 7, 20] {
+        for (heard, reason) in [(5, NO_CHANGE), (7, NO_CHANGE), (20, RAISE)] {
+            why(trace, reason);
             show_steps(trace, 7, heard, Answer::Refuse(refusal));
         }
     }
