@@ -2,7 +2,7 @@
 
 use core_types::{Broken, Frame, Millis, Rng};
 use drill::{Schedule, Settings};
-use score::with_input;
+use score::{why, with_input};
 use sim::nodes::drills::{Deployment, Drill, Exchange, Write, summary};
 use sim::trace::Trace;
 
@@ -12,6 +12,13 @@ use super::support::{judged, latency, only_directives, showing_settings};
 const BOUNDED: &str = "Only writes that were acknowledged within the bound after the break are lost. Then the old master refuses writes.";
 const OPEN: &str =
     "No write is refused while at most one replica is dead, or while the other data centre has a hiccup.";
+
+const WHY_BOUNDED: &str = "The old master refuses writes only if the replicas beside it are too few, and up \
+    to two seconds after the allowed lag, so all that it acknowledges until then is lost.";
+const WHY_DEATH: &str = "`min-replicas-to-write` counts only replicas, not the master, so the master keeps \
+    accepting writes after one has died only if the remaining replicas are enough.";
+const WHY_HICCUP: &str = "A stalled replica acknowledges nothing, and its last acknowledgement may already \
+    be a second old, so the allowed lag needs a margin above the stall.";
 
 pub(super) fn bounded(trace: &mut Trace) -> Result<(), Broken> {
     // The stall lasts over half the bound, so a `min-replicas-max-lag` of half the bound fails.
@@ -119,15 +126,18 @@ pub(crate) fn judge_bound(
     }
     drill.world.note(&format!("you were given {shop:?}"));
     drop(drill);
+
+    why(trace, WHY_BOUNDED);
     *trace = summary(&whole, begin, &[]);
     end?;
     if let Some(said) = refused {
-        let why = match said.at {
-            at if at < DEATH => "nothing was broken yet, and a write was refused",
-            at if at < HICCUP => "one replica was dead, and a write was refused",
-            _ => "the other data centre had a hiccup, and a write was refused",
+        let (detail, reason) = match said.at {
+            at if at < DEATH => ("nothing was broken yet, and a write was refused", WHY_DEATH),
+            at if at < HICCUP => ("one replica was dead, and a write was refused", WHY_DEATH),
+            _ => ("the other data centre had a hiccup, and a write was refused", WHY_HICCUP),
         };
-        return Err(Broken::new(OPEN, why));
+        why(trace, reason);
+        return Err(Broken::new(OPEN, detail));
     }
     let late = lost.iter().any(|write| write.acknowledged.is_some_and(|at| at > breaks + shop.bound));
     match (late, any_refused) {

@@ -10,6 +10,9 @@ use super::support::judged;
 
 const LOST_DESPITE_WAIT: &str = "The write was acknowledged, WAIT said that a replica has it, and the master in the end does not have it.";
 
+const WHY_LOST: &str = "The sentinels promote the best replica that they reach, so one replica must confirm \
+    the write, while two sentinels lose the master and reach only the other replica.";
+
 pub(super) fn lost_though_confirmed(trace: &mut Trace) -> Result<(), Broken> {
     judge_confirmed(&lab::confirmed::loses_a_confirmed_write(), 0, trace)?;
     judged(
@@ -29,7 +32,8 @@ pub(super) fn lost_though_confirmed_from_seed(seed: u64, trace: &mut Trace) -> R
 
 /// Checks that the schedule loses a write that a replica has confirmed.
 pub(crate) fn judge_confirmed(schedule: &Schedule, seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    let exercise = LossDrill { kills: 2, waits: true, title: "A write that a replica has confirmed" };
+    let exercise =
+        LossDrill { kills: 2, waits: true, title: "A write that a replica has confirmed", reason: WHY_LOST };
     let seen = exercise.play(schedule, seed, trace)?;
     if seen.writes.iter().any(|(write, kept)| write.confirmed.is_some_and(|count| count > 0) && !kept) {
         return Ok(());

@@ -2,15 +2,31 @@
 
 use core_types::{Broken, Millis};
 use drill::{ConfigTarget, Settings, StuckCluster};
+use score::why;
 use sim::nodes::drills::cluster::fixes;
 use sim::trace::Trace;
 
 use super::lab;
-use super::support::{in_part, judged, showing_settings};
+use super::support::{in_part, showing_settings};
 
 const ONE_LINE: &str = "One line in the file of one node is enough.";
 const RECOVERS: &str = "A replica is allowed to stand, has its master's data, which is not too old, reaches the masters, and gets \
                      the votes of a majority of them in time.";
+
+/// The step at which each cluster's election is stuck. The line that fixes it is left to the learner.
+const REASONS: [&str; 6] = [
+    "Neither replica of A may start an election by itself, so none asks for votes; one that may is enough.",
+    "FAIL needs reports from three of the five masters, and each reports only after its own node timeout, \
+     so D and E alone never let an election begin.",
+    "a1 has had no contact with A for two minutes, so it does not stand unless its own settings accept data \
+     of that age.",
+    "a1 cannot authenticate to A, so it has none of A's data, and electing it as it is would empty the \
+     shard.",
+    "Masters send their votes to the bus port that the candidate announces, so a1 gets none unless it \
+     listens on that port.",
+    "A candidate counts votes for two of its own node timeouts, so a1's attempts expire unless that covers \
+     a round trip of up to 4.8 seconds.",
+];
 
 /// The learner's answers, in the order of the clusters.
 fn fixes_given() -> [Settings; 6] {
@@ -26,12 +42,14 @@ fn fixes_given() -> [Settings; 6] {
 }
 
 pub(super) fn fixes(trace: &mut Trace) -> Result<(), Broken> {
-    let ward = drill::ward();
-    for (stuck, fix) in ward.iter().zip(&fixes_given()) {
+    // Each run replaces `trace`, so the rows that the reasons belong to are collected separately.
+    let mut verdicts = Trace::table("six clusters");
+    for ((stuck, fix), reason) in drill::ward().iter().zip(&fixes_given()).zip(REASONS) {
+        why(&verdicts, reason);
         fixed_by(stuck, fix, 0, trace)?;
+        verdicts.call(stuck.name, "has a new master, with its data");
     }
-    trace.title = "six clusters".into();
-    judged(trace, &ward.map(|stuck| (stuck.name, "has a new master, with its data")));
+    *trace = verdicts;
     Ok(())
 }
 

@@ -2,6 +2,7 @@
 
 use core_types::{Broken, Millis};
 use drill::{Limits, Schedule, Sort};
+use score::why;
 use sim::nodes::drills::{Deployment, Drill, Write, summary};
 use sim::trace::Trace;
 
@@ -10,6 +11,9 @@ use super::support::{judged, latency};
 
 const LOST: &str =
     "The write was acknowledged, and the master on which all agree in the end does not have it.";
+
+const WHY_LOST: &str = "To be lost, a write must be acknowledged without reaching the replica that is \
+    promoted, and for a promotion two sentinels must lose the master for five seconds.";
 
 pub(super) fn lost(trace: &mut Trace) -> Result<(), Broken> {
     judge_loss(&lab::loss::loses_a_write(), 0, trace)?;
@@ -23,7 +27,8 @@ pub(super) fn lost_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken>
 
 /// Checks that the schedule loses an acknowledged write.
 pub(crate) fn judge_loss(schedule: &Schedule, seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    let exercise = LossDrill { kills: 1, waits: false, title: "A write that was acknowledged" };
+    let exercise =
+        LossDrill { kills: 1, waits: false, title: "A write that was acknowledged", reason: WHY_LOST };
     let seen = exercise.play(schedule, seed, trace)?;
     let lost = seen.writes.iter().any(|(write, kept)| write.acknowledged.is_some() && !kept);
     if lost { Ok(()) } else { Err(Broken::new(LOST, seen.why_kept())) }
@@ -35,6 +40,8 @@ pub(super) struct LossDrill {
     /// The client may send `WAIT`.
     pub(super) waits: bool,
     pub(super) title: &'static str,
+    /// What a schedule needs in order to lose the write.
+    pub(super) reason: &'static str,
 }
 
 pub(super) struct LossOutcome {
@@ -57,6 +64,9 @@ impl LossDrill {
         Limits { hosts: deployment.hosts(), sorts, events: 20, length, kills: self.kills }.check(schedule)?;
         check_client_survives(schedule)?;
         self.check_commands(schedule)?;
+
+        // A schedule that is not allowed gets no reason, because the broken limit explains itself.
+        why(trace, self.reason);
         let mut whole = Trace::new(self.title);
         let mut drill = Drill::set(&deployment, seed, Some(&mut whole))?;
         let end = drill.play(schedule).and_then(|()| drill.calm_down());
