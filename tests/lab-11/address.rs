@@ -5,7 +5,7 @@ use score::with_input;
 use trace::Trace;
 
 use super::lab::address::{Entry, Event, is_watched, starts_sync};
-use super::support::{NODE_TIMEOUT, broken, play_cases};
+use super::support::{Case, NODE_TIMEOUT, broken, play_cases};
 
 const ONLY_ITS_MASTER: &str = "Keep the data: a replica copies no node other than its master.";
 const RESUMES: &str = "Resume replication: a replica synchronises with its master when that is back.";
@@ -16,10 +16,29 @@ pub(super) fn restarts(trace: &mut Trace) -> Result<(), Broken> {
     play_cases(
         trace,
         &[
-            ("the bug report", &|trace| restart(trace, &mut Rng::new(1), true, 1)),
-            ("A restarts with its files", &|trace| restart(trace, &mut Rng::new(1), false, 1)),
-            ("three silent entries", &silent_entries),
-            ("a replica crashes", &crashed_replica),
+            Case {
+                title: "the bug report",
+                why: "R has the last copy of the shard, so it must keep that copy and replace A.",
+                play: &|trace| restart(trace, &mut Rng::new(1), true, 1),
+            },
+            Case {
+                title: "A restarts with its files",
+                why: "A is still R's master, so R must catch up, or a later failover would lose every write \
+                      since the restart.",
+                play: &|trace| restart(trace, &mut Rng::new(1), false, 1),
+            },
+            Case {
+                title: "three silent entries",
+                why: "Failovers and operators rely on the flags, so every silent member needs one, whatever \
+                      its role; a node that never joined cannot fail.",
+                play: &silent_entries,
+            },
+            Case {
+                title: "a replica crashes",
+                why: "A dead replica that is listed as healthy hides that its master has no copy left to \
+                      fail over to.",
+                play: &crashed_replica,
+            },
         ],
     )
 }

@@ -5,7 +5,7 @@ use score::with_input;
 use trace::Trace;
 
 use super::lab::candidate::{Replica, election_offset, may_stand};
-use super::support::{broken, one_of, play_cases};
+use super::support::{Case, broken, one_of, play_cases};
 
 const KEEP_THE_DATA: &str =
     "Keep the data: no election replaces a shard's data with an older, empty or foreign copy.";
@@ -27,20 +27,59 @@ pub(super) fn elections(trace: &mut Trace) -> Result<(), Broken> {
     play_cases(
         trace,
         &[
-            ("the bug report", &|trace| election(trace, 10, &[moved, sibling(1, 700), good])),
-            ("the moved replica is the only one", &|trace| election(trace, 10, &[moved])),
-            ("shard 1 has had no writes", &|trace| {
-                election(trace, 10, &[moved, sibling(1, 0), sibling(1, 0)])
-            }),
-            ("a replica must not fail over", &|trace| election(trace, 10, &[barred, sibling(1, 700)])),
-            ("a cache with validity factor 0", &|trace| election(trace, 0, &[moved])),
-            ("validity factor 0, and a late replica", &|trace| election(trace, 0, &[moved, late])),
-            ("A's machine loses power", &|trace| {
-                election(trace, 10, &[(Replica { link_is_up: true, ..good.0 }, 0)])
-            }),
-            ("a replica has loaded foreign files", &|trace| {
-                election(trace, 10, &[(Replica { synced_in: None, ..moved.0 }, 0), good])
-            }),
+            Case {
+                title: "the bug report",
+                why: "All nodes of a shard copy the winner, so whatever it lacks is lost.",
+                play: &|trace| election(trace, 10, &[moved, sibling(1, 700), good]),
+            },
+            Case {
+                title: "the moved replica is the only one, with validity factor 10",
+                why: "A may still return with the shard's data, so an outage is better than a winner \
+                      without them, which A would have to copy.",
+                play: &|trace| election(trace, 10, &[moved]),
+            },
+            Case {
+                title: "shard 1 has had no writes",
+                why: "A shard without writes needs a master too, and a replica that is in sync at offset 0 \
+                      has missed nothing.",
+                play: &|trace| election(trace, 10, &[moved, sibling(1, 0), sibling(1, 0)]),
+            },
+            Case {
+                title: "a replica must not fail over",
+                why: "The operator may have reasons that no node can see, such as a distant data centre, so \
+                      the setting holds even for the best copy.",
+                play: &|trace| election(trace, 10, &[barred, sibling(1, 700)]),
+            },
+            Case {
+                title: "a cache with validity factor 0",
+                why: "With factor 0 the operator prefers an empty shard to an outage, and here no reachable \
+                      node has a better copy.",
+                play: &|trace| election(trace, 0, &[moved]),
+            },
+            Case {
+                title: "validity factor 0, and a late replica",
+                why: "Factor 0 gives up the data only if no reachable node has them, and here a short wait \
+                      for R2 saves them.",
+                play: &|trace| election(trace, 0, &[moved, late]),
+            },
+            Case {
+                title: "A's machine loses power",
+                why: "A machine that loses power closes no connections, so the failover cannot wait until \
+                      the replica's link goes down.",
+                play: &|trace| election(trace, 10, &[(Replica { link_is_up: true, ..good.0 }, 0)]),
+            },
+            Case {
+                title: "a replica has loaded foreign files",
+                why: "A replica that never completed a synchronisation has no copy of this shard, whatever \
+                      its offset, so it must neither win nor delay R2.",
+                play: &|trace| election(trace, 10, &[(Replica { synced_in: None, ..moved.0 }, 0), good]),
+            },
+            Case {
+                title: "the replica with foreign files is the only one",
+                why: "A replica that never completed a synchronisation has none of the shard's data, so its \
+                      win would discard the copy that A may still return with.",
+                play: &|trace| election(trace, 10, &[(Replica { synced_in: None, ..moved.0 }, 0)]),
+            },
         ],
     )
 }
@@ -132,8 +171,10 @@ fn election(trace: &mut Trace, validity_factor: u64, siblings: &[Sibling]) -> Re
     match best.map(|best| (best, siblings[best].1 + 500)) {
         _ if !is_allowed(&winner) => broken(trace, NO_FAILOVER, format!("{name} became master")),
         _ if !has_data(&winner) && !any_will_do => {
+            // Known mistakes are recognised by this text, and their causes are about a moved replica.
+            let past = if replicas[winner].synced_in.is_none() { ". It had never synchronised" } else { "" };
             let detail = format!(
-                "{name} won with offset {}, but without a single key of shard {shard}",
+                "{name} won with offset {}, but without a single key of shard {shard}{past}",
                 offsets[winner]
             );
             broken(trace, KEEP_THE_DATA, detail)

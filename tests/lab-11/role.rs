@@ -5,7 +5,7 @@ use score::with_input;
 use trace::Trace;
 
 use super::lab::role::{Epochs, Known, applies};
-use super::support::{NODE_TIMEOUT, broken, one_of, play_cases, random_timeout};
+use super::support::{Case, NODE_TIMEOUT, broken, one_of, play_cases, random_timeout};
 
 const NO_STEP_BACK: &str =
     "Never step back: a receiver does not return to a role that the sender has given up.";
@@ -36,13 +36,35 @@ pub(super) fn heartbeats(trace: &mut Trace) -> Result<(), Broken> {
     play_cases(
         trace,
         &[
-            ("the bug report", &|trace| receive(trace, &[(40, 2, BEFORE)])),
-            ("ordinary heartbeats; then A wins epoch 8", &|trace| {
-                receive(trace, &[(1000, 2, PROMOTED), (3000, 2, DEMOTED)])
-            }),
-            ("a ping from R's time as a candidate", &|trace| receive(trace, &[(60, 2, CANDIDATE)])),
-            ("A wins epoch 8; then R moves to C, and reconnects", &|trace| receive(trace, &moved)),
-            ("a connection stalls for 20 seconds", &|trace| receive(trace, &[(20_000, 2, BEFORE)])),
+            Case {
+                title: "the bug report",
+                why: "R's slots have an owner on B only while B lists R as a master.",
+                play: &|trace| receive(trace, &[(40, 2, BEFORE)]),
+            },
+            Case {
+                title: "ordinary heartbeats; then A wins epoch 8",
+                why: "Roles do change, and a receiver that ignores current heartbeats keeps sending clients \
+                      to the wrong node.",
+                play: &|trace| receive(trace, &[(1000, 2, PROMOTED), (3000, 2, DEMOTED)]),
+            },
+            Case {
+                title: "a ping from R's time as a candidate",
+                why: "A candidate already has the current epoch of its election, but its heartbeats are \
+                      still older than its win.",
+                play: &|trace| receive(trace, &[(60, 2, CANDIDATE)]),
+            },
+            Case {
+                title: "A wins epoch 8; then R moves to C, and reconnects",
+                why: "A replica can move to a master with a smaller configuration epoch, and B would \
+                      otherwise list it in the wrong shard forever.",
+                play: &|trace| receive(trace, &moved),
+            },
+            Case {
+                title: "a connection stalls for 20 seconds",
+                why: "A packet can be delayed for longer than a node timeout, and its epochs can still show \
+                      that R sent it before its win.",
+                play: &|trace| receive(trace, &[(20_000, 2, BEFORE)]),
+            },
         ],
     )
 }

@@ -17,12 +17,19 @@ pub(super) fn random_timeout(rng: &mut Rng, trace: &mut Trace) -> Millis {
     Millis(timeout)
 }
 
-type Case<'a> = (&'a str, &'a dyn Fn(&mut Trace) -> Result<(), Broken>);
+/// A fixed case. Its reason says what the case protects, and never which code is at fault, because finding
+/// that is the exercise.
+pub(super) struct Case<'a> {
+    pub(super) title: &'static str,
+    pub(super) why: &'static str,
+    pub(super) play: &'a dyn Fn(&mut Trace) -> Result<(), Broken>,
+}
 
 /// Plays each case from time 0. The trace ends up with the case that fails, or else with all of them.
 pub(super) fn play_cases(trace: &mut Trace, cases: &[Case<'_>]) -> Result<(), Broken> {
     let mut all = Trace::default();
-    for (number, (title, play)) in (1..).zip(cases) {
+    for (number, Case { title, why, play }) in (1..).zip(cases) {
+        score::why(&all, why);
         *trace = Trace::default();
         trace.note(Millis::ZERO, None, format!("Case {number} of {}: {title}", cases.len()));
         play(trace)?;

@@ -5,7 +5,7 @@ use score::with_input;
 use trace::Trace;
 
 use super::lab::voter::{LastVote, Request, TAKEOVER_TIME, is_too_soon};
-use super::support::{NODE_TIMEOUT, broken, one_of, play_cases, random_timeout};
+use super::support::{Case, NODE_TIMEOUT, broken, one_of, play_cases, random_timeout};
 
 const ONE_WINNER: &str =
     "One at a time: an automatic failover gets no vote while the last candidate may be taking over.";
@@ -29,25 +29,82 @@ pub(super) fn votes(trace: &mut Trace) -> Result<(), Broken> {
     play_cases(
         trace,
         &[
-            ("the bug report", &|trace| vote(trace, (2000, News::HandedBack), 4000, true)),
-            ("the operator tries another replica", &|trace| vote(trace, (7000, News::Lost), 6000, true)),
-            ("A has failed, and R1 wins", &|trace| vote(trace, (5000, News::Won(None)), 100, false)),
-            ("a ping crosses the vote", &|trace| vote(trace, (1500, News::Won(Some(20))), 1000, false)),
-            ("A has failed, and R1 loses", &|trace| vote(trace, (6000, News::Lost), 1000, false)),
-            ("A has failed, and R1 crashes", &|trace| vote(trace, (16_000, News::Crashed), 2000, false)),
-            ("a ping arrives exactly TAKEOVER_TIME after the vote", &|trace| {
-                vote(trace, (TAKEOVER_TIME.0, News::Lost), 1000, false)
-            }),
-            ("A fails after a minute, and R1 wins", &|trace| {
-                vote_at(trace, NODE_TIMEOUT, Millis(60_000), (65_000, News::Won(None)), 60_100, false)
-            }),
-            ("R1 wins, and is silent for over a node timeout (15000 ms)", &|trace| {
-                vote(trace, (20_000, News::Won(None)), 17_000, false)
-            }),
-            ("the operator asks just after the vote", &|trace| vote(trace, (7000, News::Lost), 100, true)),
-            ("B's clock is set back after the vote", &|trace| {
-                vote_at(trace, NODE_TIMEOUT, Millis(60_000), (61_000, News::Won(Some(59_020))), 59_500, false)
-            }),
+            Case {
+                title: "the bug report",
+                why: "The master's clients are paused until a manual failover succeeds or times out.",
+                play: &|trace| vote(trace, (2000, News::HandedBack), 4000, true),
+            },
+            Case {
+                title: "the operator tries another replica",
+                why: "A refused manual failover times out, and pauses the master's clients for nothing, \
+                      whatever became of the last candidate.",
+                play: &|trace| vote(trace, (7000, News::Lost), 6000, true),
+            },
+            Case {
+                title: "A has failed, and R1 wins",
+                why: "R1 takes writes as soon as it wins, so a second winner before B hears from R1 would \
+                      discard them.",
+                play: &|trace| vote(trace, (5000, News::Won(None)), 100, false),
+            },
+            Case {
+                title: "a ping crosses the vote",
+                why: "A packet that arrives less than TAKEOVER_TIME after the vote may have been sent \
+                      before R1 won, so R1's writes still need protection.",
+                play: &|trace| vote(trace, (1500, News::Won(Some(20))), 1000, false),
+            },
+            Case {
+                title: "A has failed, and R1 loses",
+                why: "R1 was still a replica well after the vote had reached it, so there is no winner to \
+                      protect, and each later refusal prolongs the outage.",
+                play: &|trace| vote(trace, (6000, News::Lost), 1000, false),
+            },
+            Case {
+                title: "A has failed, and R1 crashes",
+                why: "A candidate that is flagged as failing will not announce a win, so each later refusal \
+                      prolongs the outage.",
+                play: &|trace| vote(trace, (16_000, News::Crashed), 2000, false),
+            },
+            Case {
+                title: "a ping arrives exactly TAKEOVER_TIME after the vote",
+                why: "Even a packet at exactly TAKEOVER_TIME was sent after the vote arrived, so it shows \
+                      that there is no winner to protect.",
+                play: &|trace| vote(trace, (TAKEOVER_TIME.0, News::Lost), 1000, false),
+            },
+            Case {
+                title: "A fails after a minute, and R1 wins",
+                why: "A winner's writes need the same protection after every vote, however long the nodes \
+                      have been running.",
+                play: &|trace| {
+                    vote_at(trace, NODE_TIMEOUT, Millis(60_000), (65_000, News::Won(None)), 60_100, false)
+                },
+            },
+            Case {
+                title: "R1 wins, and is silent for over a node timeout (15000 ms)",
+                why: "Flagging a silent node can take one and a half node timeouts, and until then R1 may \
+                      be a master that takes writes.",
+                play: &|trace| vote(trace, (20_000, News::Won(None)), 17_000, false),
+            },
+            Case {
+                title: "the operator asks just after the vote",
+                why: "A refused manual failover times out, and pauses the master's clients for nothing, \
+                      however recent the last vote is.",
+                play: &|trace| vote(trace, (7000, News::Lost), 100, true),
+            },
+            Case {
+                title: "B's clock is set back after the vote",
+                why: "After the clock is set back, later events can have earlier times than the vote, and \
+                      R1's writes still need protection.",
+                play: &|trace| {
+                    vote_at(
+                        trace,
+                        NODE_TIMEOUT,
+                        Millis(60_000),
+                        (61_000, News::Won(Some(59_020))),
+                        59_500,
+                        false,
+                    )
+                },
+            },
         ],
     )
 }
