@@ -72,23 +72,20 @@ impl Member for Process {
     }
 
     fn request(&mut self, Incr(client): Incr, io: &mut Io<Self>) {
+        // Until a majority has replied in this epoch, our counter may lack tickets that the last owner sold.
+        // The client then gets no reply, and asks again.
+        let may_sell = self.committed(io).is_some();
+
         let owner = self.owner(io);
         if owner != io.me() {
             io.report(Answer::Moved(client, owner));
-            return;
+        } else if may_sell {
+            // The reply waits for a majority. Otherwise we could crash with the only record of the ticket,
+            // and the next owner would sell it again.
+            self.write(Copy { tickets: self.copy.tickets + 1, ..self.copy }, io);
+            self.waiting.push((self.copy.tickets, client));
+            self.claim(io);
         }
-
-        // Until a majority has replied in this epoch, our counter may lack tickets that the last owner sold.
-        // The client gets no reply, and asks again.
-        if self.committed(io).is_none() {
-            return;
-        }
-
-        // The reply waits for a majority. Otherwise we could crash with the only record of the ticket, and
-        // the next owner would sell it again.
-        self.write(Copy { tickets: self.copy.tickets + 1, ..self.copy }, io);
-        self.waiting.push((self.copy.tickets, client));
-        self.claim(io);
     }
 
     fn message(&mut self, from: Id, message: Message, io: &mut Io<Self>) {
@@ -116,7 +113,7 @@ impl Member for Process {
     }
 
     fn alarm(&mut self, io: &mut Io<Self>) {
-        // The owner has been silent for too long. No other node can claim our next epoch, so we need no vote.
+        // To replace a silent owner we need no vote, because no other node can claim our next epoch.
         if self.owner(io) != io.me() {
             let mut epoch = self.copy.epoch + 1;
             while epoch as usize % io.members() != io.me() {

@@ -32,17 +32,15 @@ pub struct Known {
 /// Whether the receiver applies the role, the slots and the offset in this heartbeat.
 pub fn applies(packet: Epochs, known: Known, node_timeout: Millis) -> bool {
     // <exercise 11.4>
-    // A connection delivers in order, so one that has delivered the known epoch has no older packets left.
-    if known.on_this_link >= known.epoch {
-        return true;
-    }
-
     // A current epoch never decreases, so this packet was sent before the sender took its present role.
     let is_older = packet.current < known.epoch;
 
     // A smaller configuration epoch is ambiguous: the packet is late, or the sender has joined another shard.
     // We doubt it for only a node timeout, because we would otherwise ignore a real move forever.
     let may_be_older = packet.config < known.epoch && known.age <= node_timeout;
-    !is_older && !may_be_older
+
+    // A connection delivers in order, so one that has delivered the known epoch has no older packets left.
+    let is_in_order = known.on_this_link >= known.epoch;
+    is_in_order || !(is_older || may_be_older)
     // </exercise>
 }
