@@ -191,7 +191,8 @@ impl<'t> Analysis<'t> {
             _ if failover.is_agreed() => true,
             Cause::Handover => true,
             Cause::Reset => false,
-            // It has taken its demotion back, as after an aborted `FAILOVER`. The other may never have been a master.
+            // It has taken its demotion back, as after an aborted `FAILOVER`. The other may never have been a
+            // master.
             _ if context.is_some_and(|context| context.is_stepping_down) => false,
             _ => follows(old, &failover.new) || (was_cut_off && !follows(&failover.new, old)),
         }

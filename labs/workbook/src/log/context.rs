@@ -247,8 +247,8 @@ impl State {
                 steps[earlier].context.change = Some(RoleChange::Promoted(cause));
                 return None;
             }
-            // After `CLUSTER RESET`, Redis logs nothing else. After a command, the next line names the client.
-            // If the log begins here, the line before may have had the cause.
+            // After `CLUSTER RESET`, Redis logs nothing else. After a command, the next line names the
+            // client. If the log begins here, the line before may have had the cause.
             Event::Server(Server::NewHistory { earlier: Some(_), .. })
                 if !self.has_served && life.first != index =>
             {

@@ -24,7 +24,8 @@ pub(super) struct Failover {
     pub(super) step: usize,
     pub(super) lines: Vec<usize>,
     pub(super) cause: Cause,
-    /// The master as the sentinels knew it before, if they have switched to the new one, and that one's address.
+    /// The master as the sentinels knew it before, if they have switched to the new one, and that one's
+    /// address.
     pub(super) monitored: Option<Monitored>,
     pub(super) address: Option<Address>,
     pub(super) new: Node,

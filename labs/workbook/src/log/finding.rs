@@ -41,7 +41,8 @@ pub enum Finding {
         is_master: Option<bool>,
         may_be_replaced: bool,
     },
-    /// The `observers` had flagged `node` as down, and saw it again. The logs of the `doubters` lack that line.
+    /// The `observers` had flagged `node` as down, and saw it again. The logs of the `doubters` lack that
+    /// line.
     Recovered { node: Node, observers: Vec<Node>, doubters: Vec<Node>, is_replica: bool },
     /// A failover was attempted, and no line shows the failure or a success.
     NoFailover { master: Option<Node> },

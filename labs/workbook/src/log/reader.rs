@@ -107,7 +107,8 @@ impl Reader {
         Timeline::new(self)
     }
 
-    /// The fast path for nearly all lines of a large log: those that are routine, or that repeat a recent one.
+    /// The fast path for nearly all lines of a large log: those that are routine, or that repeat a recent
+    /// one.
     fn skips(&mut self, text: &str) -> bool {
         if self.keeps_routine {
             return false;

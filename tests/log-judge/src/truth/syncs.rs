@@ -1,4 +1,5 @@
-//! Each `PSYNC`, from the bytes that the nodes have sent, and the acknowledged writes that it has left behind.
+//! Each `PSYNC`, from the bytes that the nodes have sent, and the acknowledged writes that it has left
+//! behind.
 
 use std::collections::BTreeMap;
 

@@ -56,7 +56,8 @@ struct State<'a> {
     request: Option<(&'a Step, &'a str, u64)>,
 }
 
-/// Groups the lines by event, and says whether that event can happen only once. Each log's steps must be in their order.
+/// Groups the lines by event, and says whether that event can happen only once. Each log's steps must be in
+/// their order.
 pub(super) fn find(steps: &[Step]) -> impl Iterator<Item = (Vec<Sighting<'_>>, bool)> {
     let (mut found, mut states) = (BTreeMap::<_, Vec<_>>::new(), BTreeMap::<_, State<'_>>::new());
     for step in steps {

@@ -150,7 +150,8 @@ impl Addresses {
         match (previous, next) {
             (Some(previous), Some(next)) if previous.owner != next.owner && next.span.is_none() => None,
             (Some(previous), _) => Some(&previous.owner),
-            // A node usually keeps its address across a restart. Before its log begins, it may not have existed.
+            // A node usually keeps its address across a restart. Before its log begins, it may not have
+            // existed.
             (None, next) => next.map(|next| &next.owner).filter(|owner| match owner {
                 Owner::Log(log) => self.span_at(*log, time).is_some_and(|span| !span.is_elsewhere(address)),
                 Owner::Id(_) => true,

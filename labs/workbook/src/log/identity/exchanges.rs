@@ -1,5 +1,5 @@
-//! Learns addresses from a `PSYNC` that both sides have logged: the replica logs the master's address, and the
-//! master the replica's.
+//! Learns addresses from a `PSYNC` that both sides have logged: the replica logs the master's address, and
+//! the master the replica's.
 //!
 //! The replicas of one master often ask at the same moment and for the same offset, and any of their logs may
 //! be missing or have a wrong clock. So a request is compared with all lines that have its values, whatever
@@ -13,7 +13,8 @@ use crate::log::line::Role;
 use crate::log::peer::Address;
 use crate::log::psync::{Key, Request, Response};
 
-/// Both sides log a request within this many milliseconds of each other, even if their clocks differ a little.
+/// Both sides log a request within this many milliseconds of each other, even if their clocks differ a
+/// little.
 pub(in crate::log) const SAME_REQUEST: i64 = 2500;
 /// The same where the time must tell requests with equal values apart.
 const SAME_MOMENT: i64 = 100;
