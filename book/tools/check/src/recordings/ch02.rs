@@ -6,46 +6,25 @@ use sim::nodes::measurements::{self, KIB, MIB};
 use book_preprocessor::data::{Axis, Plot, Recording, Shape, Table, Unit};
 
 pub(super) fn all() -> Vec<(&'static str, Recording)> {
-    let [bytes, time] = full_or_partial();
     vec![
-        ("ch02-full-or-partial", bytes.into()),
-        ("ch02-full-or-partial-time", time.into()),
+        ("ch02-full-or-partial", full_or_partial().into()),
         ("ch02-sync-parts", sync_parts().into()),
         ("ch02-backlog-size", backlog_size().into()),
         ("ch02-rules-of-thumb", rules_of_thumb().into()),
     ]
 }
 
-/// The bytes and the time needed to recover from a one-second outage, by data set size.
-fn full_or_partial() -> [Plot; 2] {
+/// The bytes needed to recover from a one-second outage, by data set size.
+fn full_or_partial() -> Plot {
     let sizes = [64 * KIB, 256 * KIB, MIB, 4 * MIB, 16 * MIB];
-    let costs: Vec<_> =
-        sizes.map(|size| (size, measurements::full(size), measurements::partial(size))).into();
-    let x = || Axis::log("data set", Unit::Bytes);
-    let points = |value: fn(&measurements::Cost) -> u64| {
-        let full = costs.iter().map(move |(size, full, _)| (*size as f64, value(full) as f64));
-        let partial = costs.iter().map(move |(size, _, partial)| (*size as f64, value(partial) as f64));
-        (full, partial)
-    };
-    let (full, partial) = points(|cost| cost.bytes);
-    let bytes = Plot::new(
+    Plot::new(
         "Bytes sent after a one-second outage",
         Shape::Lines,
-        x(),
+        Axis::log("data set", Unit::Bytes),
         Axis::log("bytes from master to replica", Unit::Bytes),
     )
-    .series("full", full)
-    .series("partial", partial);
-    let (full, partial) = points(|cost| cost.time.0.max(1));
-    let time = Plot::new(
-        "Recovery time after a one-second outage",
-        Shape::Lines,
-        x(),
-        Axis::log("time from handshake until in sync", Unit::Millis),
-    )
-    .series("full", full)
-    .series("partial", partial);
-    [bytes, time]
+    .series("full", sizes.map(|size| (size as f64, measurements::full(size).bytes as f64)))
+    .series("partial", sizes.map(|size| (size as f64, measurements::partial(size).bytes as f64)))
 }
 
 /// The bytes that a full synchronisation transfers while clients write 1 MiB per second.

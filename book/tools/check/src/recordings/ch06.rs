@@ -17,7 +17,6 @@ pub(super) fn all() -> Vec<(&'static str, Recording)> {
     vec![
         ("ch06-one-more", one_more(&keys).into()),
         ("ch06-comparison", comparison(&keys).into()),
-        ("ch06-even", even(&keys).into()),
         ("ch06-architectures", architectures::table().into()),
         ("ch06-small-ring", small_ring().into()),
         ("ch06-pipeline", pipeline().into()),
@@ -76,22 +75,6 @@ fn comparison(keys: &Keys) -> Table {
 /// Rounds to one decimal place.
 fn round(number: f64) -> f64 {
     (number * 10.0).round() / 10.0
-}
-
-/// How evenly keys spread over ten servers, by the number of ring points for each server.
-fn even(keys: &Keys) -> Plot {
-    let points = [4, 8, 16, 40, 80, 160, 320, 640, 1280, 2560];
-    let rows = points.map(|points| (f64::from(points), compare::compare(Scheme::Ring(points), keys, 10)));
-    let slots = compare::compare(Scheme::Slots, keys, 10);
-    Plot::new(
-        "How even a ring is",
-        Shape::Lines,
-        Axis::log("points per server", Unit::Number),
-        Axis::new("keys per server, relative to the average", Unit::Percent),
-    )
-    .series("fullest of ten servers", rows.iter().map(|(points, row)| (*points, 100.0 * row.fullest())))
-    .series("emptiest of ten servers", rows.iter().map(|(points, row)| (*points, 100.0 * row.emptiest())))
-    .formula("fullest, with slots", [4.0, 2560.0].map(|points| (points, 100.0 * slots.fullest())))
 }
 
 /// A ring of three servers with four points each, point by point.
