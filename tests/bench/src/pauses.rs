@@ -1,6 +1,6 @@
 //! The longest pause that a client sees while it writes to one large value during a snapshot.
 //!
-//! As in [`pressure`](crate::expiry_and_eviction), time spent waiting for a CPU is subtracted.
+//! As in [`expiry_and_eviction`](crate::expiry_and_eviction), time spent waiting for a CPU is subtracted.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::scope;

@@ -52,7 +52,7 @@ const LOG_DELAY: Millis = Millis(5_000);
 #[derive(Debug, Default)]
 pub(crate) struct Election {
     pub(super) candidate: Candidate,
-    /// When to start checking whether the election is lost; see `retry`.
+    /// When to start checking whether the election is lost; see `election_retry`.
     pub(super) check: Option<Millis>,
     /// The number of consecutive lost elections.
     pub(super) lost: u32,

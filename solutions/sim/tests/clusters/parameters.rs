@@ -32,7 +32,7 @@ pub(crate) struct Parameters {
     pub(crate) timeout: Millis,
     /// Whether the cluster starts from prepared files, rather than being formed by commands.
     pub(crate) from_files: bool,
-    /// One member lies: see [`hostile`](crate::byzantine).
+    /// One member lies: see [`byzantine`](crate::byzantine).
     pub(crate) has_liar: bool,
     pub(crate) clients: usize,
     /// For `Kind::Minority`: the index of the partitioned master, and a hash tag for the first client's keys.

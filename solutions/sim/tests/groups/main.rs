@@ -1,5 +1,5 @@
 //! Chapters 1 to 5 in the simulator: a master and its replicas, with and without sentinels. Clusters are in
-//! `../clusters`, except in the family `ordinary`, which plays the same operations on both.
+//! `../clusters`, except in `routine_operations`, which plays the same operations on both.
 
 mod disks;
 mod files;
