@@ -134,7 +134,7 @@ mod tests {
     fn the_route_has_the_exercises_that_the_page_scores() {
         let repo = Repo::find().unwrap();
         let page = repo::read(&repo.path("book/src/evening.md")).unwrap();
-        let section = page.split_once("{#route}").unwrap().1.split("\n## ").next().unwrap();
+        let section = page.split_once("## Route").unwrap().1.split("\n## ").next().unwrap();
         let mut on_page = Vec::new();
         for command in section.split('`').filter(|code| code.starts_with("cargo test ")) {
             if !on_page.contains(&command) {

@@ -9,12 +9,14 @@ mod exemptions;
 mod exercises;
 mod fixes;
 mod generated_pages;
+mod guide_links;
 mod html;
 mod pairwise;
 mod quoted_errors;
 mod rendered;
 mod session_library;
 mod sessions;
+mod times;
 mod traces;
 mod translations;
 mod vocabulary;
@@ -43,9 +45,9 @@ pub enum Part {
     /// The chapters build, and mdBook logs neither warning nor error.
     Chapters,
     /// Every link and fragment resolves, nothing is loaded from the network, and all languages have the same
-    /// sections.
+    /// sections. The README links to no page's source that is a template.
     Links,
-    /// Every exercise names a section that exists, and has a time estimate.
+    /// Every exercise names a section that exists, and has a time estimate. Typed totals match the estimates.
     Exercises,
     /// The syllabus index has no empty cell, each common mistake has evidence, and the tests that they name
     /// exist.
@@ -131,13 +133,13 @@ pub fn run(workspace: &Workspace, options: &Options) -> Vec<Problem> {
         problems.extend(match part {
             Part::Config => config::check(workspace),
             Part::Chapters => rendered::check(workspace, &built),
-            Part::Links => {
-                [rendered::check_links(workspace, &pages), translations::check_pages(workspace, &pages)]
-                    .concat()
-            }
-            Part::Exercises => {
-                [exercises::check(workspace, &pages), generated_pages::check_times(workspace)].concat()
-            }
+            Part::Links => [
+                rendered::check_links(workspace, &pages),
+                guide_links::check(workspace, &pages),
+                translations::check_pages(workspace, &pages),
+            ]
+            .concat(),
+            Part::Exercises => [exercises::check(workspace, &pages), times::check(workspace)].concat(),
             Part::Syllabus => {
                 [generated_pages::check_syllabus(workspace), generated_pages::check_mistakes(workspace)]
                     .concat()

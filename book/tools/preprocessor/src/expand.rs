@@ -280,7 +280,6 @@ impl Page<'_> {
                 Ok(if name == "riddle" { promises.riddle(page) } else { promises.table(page) })
             }
             "way" => self.times()?.way(argument, &self.whole.contents, &self.whole.catalog, language),
-            "route" => self.times()?.route(argument, &self.whole.contents, &self.whole.catalog, language),
             "transcript" => {
                 let (name, step) = argument.split_once(' ').unwrap_or((argument, ""));
                 match (self.recording(name)?, step) {

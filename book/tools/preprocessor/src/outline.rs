@@ -224,7 +224,7 @@ impl Page {
 }
 
 /// Whether this is a session directive such as `#wait …`, which the page does not show.
-fn is_directive(line: &str) -> bool {
+pub fn is_directive(line: &str) -> bool {
     line.strip_prefix('#').is_some_and(|rest| rest.starts_with(|c: char| c.is_ascii_lowercase()))
 }
 

@@ -3,7 +3,8 @@
 //!
 //! Reading time is computed from the page's words, listing lines and drawings. Working time is the sum of the
 //! minutes that `book/src/times.toml` gives each exercise, plus a little for each command of a terminal
-//! session. No time is typed into a page, so the estimates follow every edit.
+//! session. So the estimates follow every edit. Only the README and the evening's page have typed times,
+//! which `cargo book check` compares with these.
 
 use std::collections::BTreeMap;
 use std::num::NonZeroU32;
@@ -18,7 +19,7 @@ use crate::outline::{Amount, Outline, Page};
 /// The file in `book/src` with reading speeds and the minutes for each exercise.
 pub const FILE: &str = "times.toml";
 
-/// The README says that the short route takes under three hours.
+/// The longest route that fits into one evening.
 const EVENING_MINUTES: u32 = 180;
 
 /// The contents of `times.toml`.
@@ -106,8 +107,8 @@ impl TimeEstimates {
         Ok(duration((minutes + 30) / 60 * 60, language))
     }
 
-    /// The text of `{{#route PAGE}}`: the time for a page, and for the sections to which its section `#route`
-    /// links, with their core exercises.
+    /// The time for a page, and for the sections to which its section `#route` links, with their core
+    /// exercises.
     ///
     /// # Errors
     /// If a link names no section, or if the route does not fit into an evening.

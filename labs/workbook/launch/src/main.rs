@@ -35,7 +35,7 @@ fn run(package: &str, arguments: &[OsString]) -> Result<ExitCode, Box<dyn Error>
         // One build for both programs keeps all cores busy.
         "workbook" if starts_default_book(arguments) => (
             &["workbook", "book"],
-            "`cargo workbook` and the book. Meanwhile, you can read book/src/introduction.md",
+            "`cargo workbook` and the book. Meanwhile, you can read book/src/evening.md",
         ),
         "workbook" => (&[package], "`cargo workbook`"),
         "book-preprocessor" => {

@@ -3,14 +3,10 @@
 use std::path::Path;
 
 use super::{load, read};
-use book_preprocessor::catalog::Catalog;
 use book_preprocessor::differences;
-use book_preprocessor::language::English;
 use book_preprocessor::mistakes::{self, Evidence, Mistakes};
-use book_preprocessor::outline::Outline;
 use book_preprocessor::problem::{Problem, line_of};
 use book_preprocessor::syllabus::{self, Syllabus};
-use book_preprocessor::time_estimates::{self, TimeEstimates};
 use book_preprocessor::workspace::{Workspace, read_toml};
 use serde::de::DeserializeOwned;
 
@@ -78,31 +74,4 @@ pub(super) fn check_differences(workspace: &Workspace) -> Vec<Problem> {
         problems.push(Problem::new(page, 0, what));
     }
     problems
-}
-
-/// Checks that `times.toml` lists exactly the exercises of the catalogues, and that the README agrees.
-pub(super) fn check_times(workspace: &Workspace) -> Vec<Problem> {
-    check_file(workspace, time_estimates::FILE, |times: TimeEstimates, file| {
-        let catalog = Catalog::read(&workspace.root);
-        let all = || catalog.exercises.iter().chain(&catalog.tasks);
-        let without = all().filter(|exercise| !times.exercises.contains_key(&exercise.id));
-        let without = without.map(|exercise| format!("exercise {} has no minutes", exercise.id));
-        let unknown = times.exercises.keys().filter(|id| all().all(|exercise| exercise.id != **id));
-        let unknown = unknown.map(|id| format!("there is no exercise {id}"));
-        let problems = without.chain(unknown).map(|what| Problem::new(file, 0, what));
-        problems.chain(check_readme_hours(workspace, &times, &catalog)).collect()
-    })
-}
-
-/// Compares the README's time for the main path with the book's. The README is not preprocessed, so its
-/// number is typed.
-fn check_readme_hours(workspace: &Workspace, times: &TimeEstimates, catalog: &Catalog) -> Option<Problem> {
-    let file = workspace.root.join("README.md");
-    let readme = std::fs::read_to_string(&file).ok()?;
-    let contents =
-        Outline::collect(&book_preprocessor::Document::all(&load(workspace)?.book), &workspace.src());
-    let total = times.way("all", &contents, catalog, &English).ok()?;
-    let expected = format!("About {} hours", total.split_whitespace().next()?);
-    let what = format!("the time for the main path must match the book's: write \"{expected}\"");
-    (!readme.contains(&expected)).then(|| Problem::new(file, line_of(&readme, time_estimates::FILE), what))
 }

@@ -77,6 +77,11 @@ impl Pages {
         dead
     }
 
+    /// Why a link from outside the book to `address`, such as `usage.html#logs`, is broken.
+    pub(super) fn address_error(&self, address: &str) -> Option<String> {
+        self.link_error(Path::new("index.html"), &Link { target: address.into(), line: 0, is_anchor: true })
+    }
+
     fn link_error(&self, page: &Path, link: &Link) -> Option<String> {
         let (address, fragment) = link.target.split_once('#').unwrap_or((&link.target, ""));
         let address = address.split('?').next().unwrap_or_default();

@@ -184,6 +184,66 @@ fn a_readme_with_another_total_time_is_reported() {
 }
 
 #[test]
+fn a_typed_time_that_differs_from_the_evenings_route_is_reported() {
+    let book = SmallBook::new(&format!("# A\n\n{}\n", "word ".repeat(100)));
+    book.write("book/src/SUMMARY.md", "# Summary\n\n- [E](evening.md)\n- [1. A](a.md)\n");
+    let pace =
+        "[pace]\nwords_a_minute = 1\nseconds_a_line = 2\nseconds_a_drawing = 30\nseconds_a_command = 15\n";
+    book.write("book/src/times.toml", &format!("{pace}[exercises]\n"));
+    let check = |readme: &str, hours: u32, route: &str| {
+        book.write("README.md", &format!("About 2 hours, and {readme} for one evening\n"));
+        let times = format!("The main path takes about {hours} hours. This route takes about {route}:");
+        book.write("book/src/evening.md", &format!("# E\n\n{times}\n\n## Route\n\n[A](a.md#a)\n"));
+        book.check(&[Part::Exercises])
+    };
+
+    assert_eq!(check("2 h", 2, "2 h"), Vec::<String>::new());
+    one(&check("2 h 15 min", 2, "2 h"), "README.md:1: ", "and 2 h for");
+    one(&check("2 h", 2, "2 h 15 min"), "book/src/evening.md:3: ", "takes about 2 h:");
+    one(&check("2 h", 3, "2 h"), "book/src/evening.md:3: ", "takes about 2 hours");
+}
+
+#[test]
+fn a_guides_link_to_a_template_or_a_missing_section_is_reported() {
+    let book = SmallBook::new("# A\n\n## Two\n\n```console\n$ cargo suite\n```\n");
+    let templates = [
+        "It takes {{#way all}}.",
+        "```rust\n{{#include a.rs}}\n```",
+        "## Two {#second}",
+        "```play\nanswer = 2\n```",
+        "```session pair\n$ ha-cli PING\n```",
+        "```console\n#wait ha-cli PING ~ PONG\n```",
+        "<div><ha-deployment></ha-deployment></div>",
+    ];
+    let mut links = Vec::new();
+    for (index, template) in templates.iter().enumerate() {
+        book.write(&format!("book/src/{index}.md"), &format!("# T\n\n{template}\n"));
+        links.push((format!("book/src/{index}.md"), "in line 3"));
+    }
+    links.extend([
+        ("book/src/b.md".into(), "does not exist"),
+        ("book/src/a.md#three".into(), "has no `#three`"),
+        ("http://localhost:3000/b.html".into(), "does not exist"),
+        ("http://localhost:3000/a.html#three".into(), "has no `#three`"),
+    ]);
+
+    let valid = "[a](book/src/a.md#two) <http://localhost:3000/> [a](http://localhost:3000/a.html#two)\n";
+    let broken: Vec<String> = links.iter().map(|(target, _)| format!("[x]({target})\n")).collect();
+    book.write("README.md", &format!("{}{valid}", broken.concat()));
+    book.write("labs/README.md", "[x](../book/src/0.md#t)\n");
+    book.write("labs/workbook/launch/src/main.rs", "\"Read book/src/a.md, or book/src/0.md\"\n");
+
+    let problems = book.check(&[Part::Links]);
+    assert_eq!(problems.len(), links.len() + 2, "{problems:#?}");
+    for (index, (_, what)) in links.iter().enumerate() {
+        one(&problems[index..=index], &format!("README.md:{}: ", index + 1), what);
+    }
+    let (of_labs, of_launcher) = problems[links.len()..].split_at(1);
+    one(of_labs, "labs/README.md:1: ", "link to http://localhost:3000/0.html#t");
+    one(of_launcher, "labs/workbook/launch/src/main.rs:1: ", "`book/src/0.md` leads to a template");
+}
+
+#[test]
 fn an_exercise_without_a_time_estimate_is_reported() {
     let book = SmallBook::new("# A\n\n{{#times}}\n\n## Two\n");
     let pace =
