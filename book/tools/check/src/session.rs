@@ -1,10 +1,10 @@
 //! Runs the terminal sessions of the pages.
 
 pub(crate) mod compare;
-mod disks;
 mod guard;
 mod identity;
 mod ids;
+mod namespaces;
 mod ports;
 mod process;
 mod programs;

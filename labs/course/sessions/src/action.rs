@@ -78,12 +78,13 @@ pub enum Action {
         /// The numbers.
         numbers: RangeInclusive<usize>,
     },
-    /// `#disk folder ~ kilobytes`: gives a folder its own file system, or resizes that.
+    /// `#disk folder ~ kilobytes`: gives a folder its own file system, or resizes that. With `read-only`
+    /// in place of a size, nothing can be written there until the next `#disk`.
     Disk {
         /// The folder's name.
         folder: String,
-        /// The space that is free afterwards.
-        free_kb: u64,
+        /// The space that is free afterwards, or `None` for `read-only`.
+        free_kb: Option<u64>,
     },
     /// `#kill port`: kills the server that was started with this port.
     Kill(u16),

@@ -44,10 +44,14 @@ pub(crate) fn parse(text: &str) -> Result<Action> {
         "disk" => {
             let (folder, free_kb) = halves()?;
             ensure!(!folder.contains(['/', '\\', '.']), "`{folder}` is not a plain folder name");
+            if free_kb == "read-only" {
+                return Ok(Action::Disk { folder: folder.into(), free_kb: None });
+            }
+
             // A tmpfs of size 0 has no limit.
             let free_kb = free_kb.parse().ok().filter(|&free_kb| free_kb > 0);
-            let free_kb = free_kb.context("`#disk` needs a positive number of kilobytes")?;
-            Ok(Action::Disk { folder: folder.into(), free_kb })
+            let free_kb = free_kb.context("`#disk` needs a positive number of kilobytes, or `read-only`")?;
+            Ok(Action::Disk { folder: folder.into(), free_kb: Some(free_kb) })
         }
         "id" => {
             let (id, command) = halves()?;

@@ -20,7 +20,7 @@ use tempfile::TempDir;
 use super::compare::{self, Masks};
 use book_preprocessor::session::{Action, BREAK, Block, OUR_SERVER, Step, is_id};
 
-use super::disks::Disks;
+use super::namespaces::{Namespaces, REMOTE_ADDRESS};
 use super::ports::Ports;
 use super::process::Process;
 use super::programs::{CommandLine, OF_VALKEY, Programs};
@@ -93,9 +93,15 @@ impl Runner {
         }
         let mut steps = blocks.iter().flat_map(|block| &block.steps);
         let needs_disks = steps.any(|step| matches!(step.action, Action::Disk { .. }));
-        let disks = needs_disks.then(|| Disks::new(self.limit)).flatten();
-        if needs_disks && disks.is_none() {
-            return skip("user namespaces for `#disk`");
+        let needs_network = blocks.iter().any(|block| block.text.contains(REMOTE_ADDRESS));
+        let needs_namespaces = needs_disks || needs_network;
+        let namespaces = needs_namespaces.then(|| Namespaces::new(needs_network, self.limit)).flatten();
+        if needs_namespaces && namespaces.is_none() {
+            return skip(if needs_network {
+                "user namespaces or `ip`"
+            } else {
+                "user namespaces for `#disk`"
+            });
         }
         let masks = match Masks::of(blocks) {
             Ok(masks) => masks,
@@ -111,7 +117,7 @@ impl Runner {
             starts_redis,
             has_sentinels: false,
             folder: tempfile::tempdir().expect("the system has a folder for temporary files"),
-            disks,
+            namespaces,
             ports: Ports::avoiding(blocks.iter().map(|block| &*block.text)),
             servers: BTreeMap::new(),
             addresses: BTreeMap::new(),
@@ -158,8 +164,8 @@ struct Session<'a> {
     /// Whether a sentinel has been started.
     has_sentinels: bool,
     folder: TempDir,
-    /// The file systems of `#disk`, if the session has that directive.
-    disks: Option<Disks>,
+    /// The file systems of `#disk` and the session's own network, if it needs either.
+    namespaces: Option<Namespaces>,
     ports: Ports,
     /// The servers, by their port on the page.
     servers: BTreeMap<u16, Process>,
@@ -253,8 +259,12 @@ impl Session<'_> {
             }
             Action::Fill { port, prefix, numbers } => self.fill(*port, prefix, numbers.clone())?,
             Action::Disk { folder, free_kb } => {
-                let disks = self.disks.as_mut().context("the session has no namespaces")?;
-                disks.set_free_space(&self.folder.path().join(folder), *free_kb)?;
+                let namespaces = self.namespaces.as_mut().context("the session has no namespaces")?;
+                let folder = self.folder.path().join(folder);
+                match free_kb {
+                    Some(free_kb) => namespaces.set_free_space(&folder, *free_kb)?,
+                    None => namespaces.set_read_only(&folder)?,
+                }
             }
             Action::Repeat => self.repeats = true,
             Action::Lost { count, row } => self.count_lost(count, row.as_deref())?,
@@ -272,15 +282,16 @@ impl Session<'_> {
         Ok(())
     }
 
-    /// Starts a program where it sees the session's disks.
+    /// Starts a program where it sees the session's disks and network.
     fn launch(&self, program: Command, input: Stdio, log: Option<File>) -> Result<Process> {
-        Process::start(self.disks.as_ref().map(|disks| disks.enter(&program)).unwrap_or(program), input, log)
+        let inside = self.namespaces.as_ref().map(|namespaces| namespaces.enter(&program));
+        Process::start(inside.unwrap_or(program), input, log)
     }
 
     /// The path at which the runner itself sees the session's folder with its disks.
     fn root(&self) -> PathBuf {
         let folder = self.folder.path();
-        self.disks.as_ref().map_or_else(|| folder.into(), |disks| disks.outside_path(folder))
+        self.namespaces.as_ref().map_or_else(|| folder.into(), |namespaces| namespaces.outside_path(folder))
     }
 
     /// Sets the keys with one `MSET`, which replicas and the AOF receive like any other write.

@@ -42,14 +42,19 @@ impl Session<'_> {
         let deadline = Deadline::after(self.limit);
         let log = split_log(command).map(|(_, name)| self.open_for_appending(name)).transpose()?;
         let mut process = self.launch(program, Stdio::null(), log)?;
-        let password = line.value_of("--requirepass").or(self.password.as_deref());
+        let password = line.value_of("--requirepass").map(String::from).or(self.password.clone());
+        let has_own_network = self.namespaces.as_ref().is_some_and(|namespaces| namespaces.has_network);
         loop {
             if process.program.status().is_some() {
                 let output = process.output(deadline, |_| false);
                 return Ok((self.on_page(&output), true));
             }
             // The port was free when it was chosen, so the listener is our server.
-            if let Some(info) = identity::ask(&address, password, self.limit) {
+            let info = match has_own_network {
+                true => self.ask_from_inside(host, page_port)?,
+                false => identity::ask(&address, password.as_deref(), self.limit),
+            };
+            if let Some(info) = info {
                 identity::check(&line.program, self.target, self.starts_redis, &info)
                     .with_context(|| format!("`{command}`"))?;
                 break;
@@ -62,6 +67,12 @@ impl Session<'_> {
         self.has_sentinels |= line.arguments.iter().any(|arg| arg == "--sentinel");
         self.addresses.insert(page_port, address);
         Ok((self.on_page(&output), false))
+    }
+
+    /// Like [`identity::ask`], but with a client in the session's own network.
+    fn ask_from_inside(&mut self, host: Ipv4Addr, page_port: u16) -> Result<Option<String>> {
+        let (info, has_answered) = self.once(&format!("redis-cli -h {host} -p {page_port} INFO server"))?;
+        Ok(has_answered.then(|| info.join("\r\n")))
     }
 
     /// Does `kill SIGNAL PID`, where `pid` is a server's process ID on the page.
