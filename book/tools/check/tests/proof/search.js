@@ -9,6 +9,7 @@
         ],
         "misconf": [
             "(error) MISCONF Errors writing to the AOF file: No space left on device",
+            "Failed opening the RDB file dump.rdb (in server root dir /data) for saving: Permission denied",
             "rdb_last_bgsave_status:err",
             "aof_last_write_status:err",
         ],
