@@ -12,6 +12,8 @@
 {
     /** This many consecutive words identify a quoted text. */
     const MIN_RUN = 4;
+    /** Stands for a part of a quoted text that varies, such as an address. */
+    const GAP = "…";
     /** A shorter query names a subject, which the chapters explain better. */
     const MIN_KEYWORDS = 3;
     /**
@@ -33,14 +35,19 @@
     const lowerWordsOf = (/** @type {string} */ text) => wordsOf(text).map(word => word.toLowerCase());
 
     /**
-     * The greatest number of consecutive words that both lists have.
+     * The greatest number of consecutive words that both lists have. A gap in `other` stands for any words,
+     * and does not end a run: "Slot 0 is already busy" has four words of "ERR Slot … is already busy".
      * @param {string[]} one
      * @param {string[]} other
      */
     const longestRun = (one, other) => {
         let [longest, runs] = [0, other.map(() => 0)];
         for (const word of one) {
-            runs = other.map((candidate, index) => (candidate === word ? (runs[index - 1] ?? 0) + 1 : 0));
+            runs = other.map((candidate, index) => {
+                const before = runs[index - 1] ?? 0;
+                if (candidate === GAP) return Math.max(before, runs[index]);
+                return candidate === word ? before + 1 : 0;
+            });
             longest = Math.max(longest, ...runs);
         }
         return longest;
@@ -53,7 +60,8 @@
      */
     const quoteScore = (query, quote) => {
         const words = lowerWordsOf(quote);
-        const run = longestRun(lowerWordsOf(query), words);
+        const withGaps = quote.split(GAP).flatMap(part => [...lowerWordsOf(part), GAP]);
+        const run = longestRun(lowerWordsOf(query), withGaps);
         if (run >= MIN_RUN || (run > 1 && run === words.length)) return run;
         // Within a sentence, "loading" and "moved" are ordinary words.
         const code = quote.match(CODE)?.[0];

@@ -10,6 +10,7 @@
         "misconf": [
             "(error) MISCONF Errors writing to the AOF file: No space left on device",
             "Failed opening the RDB file dump.rdb (in server root dir /data) for saving: Permission denied",
+            "WARNING Memory overcommit must be enabled! Without it, a background save or replication may fail under low memory condition.",
             "rdb_last_bgsave_status:err",
             "aof_last_write_status:err",
         ],
@@ -27,6 +28,7 @@
             "1:M 26 Dec 2026 03:12:45.120 # Client id=7 addr=10.0.0.2:51844 laddr=10.0.0.1:6379 fd=9 name= age=61 idle=61 flags=S db=0 omem=268455936 cmd=psync user=default closed for overcoming of output buffer limits.",
             "overcoming of output buffer limits",
         ],
+        "not-empty": ["Slot 0 is already busy", "Node 10.0.0.1:6379 is not empty"],
         "slots-not-covered": ["Not all 16384 slots are covered", "Hash slot not served"],
         "dead-node-timeouts": [
             "a cluster client keeps timing out on a dead node, which never sends MOVED",
