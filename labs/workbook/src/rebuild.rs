@@ -26,9 +26,9 @@ pub(crate) fn is_needed(repo: &Repo, lab: &Lab, output: &Output) -> Result<bool>
     Ok(touch_if_stale(&builds)? || output.status.code() == Some(HARNESS_ERROR) && was_edited())
 }
 
-/// Records the code of a build that is not run yet, so that a later change of permissions does not look like
-/// a restored file.
-pub(crate) fn record(repo: &Repo, lab: &Lab) -> Result<()> {
+/// Makes the next run rebuild the lab if one of its builds may be stale. Otherwise records their code, so
+/// that a later change of permissions does not look like a restored file.
+pub(crate) fn check(repo: &Repo, lab: &Lab) -> Result<()> {
     touch_if_stale(&builds(repo, lab)).map(drop)
 }
 

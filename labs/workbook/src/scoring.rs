@@ -359,8 +359,13 @@ fn capture(repo: &Repo, package: &str, mut suite: Command, only: &[String]) -> R
 pub(crate) fn fresh_output(repo: &Repo, package: &str, suite: &mut Command) -> Result<process::Output> {
     /// One rebuild is enough, unless the learner saves a file during it.
     const MAX_REBUILDS: usize = 3;
+    let Some(lab) = repo.labs.iter().find(|lab| lab.package() == package) else {
+        return output_with_progress(suite);
+    };
+
+    // The harness would only warn about a build that may be stale, and rebuilding it does no harm.
+    rebuild::check(repo, lab)?;
     let mut output = output_with_progress(suite)?;
-    let Some(lab) = repo.labs.iter().find(|lab| lab.package() == package) else { return Ok(output) };
     for _ in 0..MAX_REBUILDS {
         if !rebuild::is_needed(repo, lab, &output)? {
             break;

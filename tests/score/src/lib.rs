@@ -143,7 +143,7 @@ fn run(lab: &Lab) -> Result<ExitCode, Error> {
     }
     // Read the code first, because the learner may edit it during a long run.
     let digests = source::digests(&exercises);
-    stale::check(lab)?;
+    let stale_warning = stale::check(lab)?;
     match arguments.color {
         Some(color) => colored::control::set_override(color),
         None => terminal::init_colors(),
@@ -217,8 +217,11 @@ fn run(lab: &Lab) -> Result<ExitCode, Error> {
     };
     // `print!` would panic when the pipe closes, as in `cargo test -p lab-0 | head`.
     let _ = std::io::stdout().write_all(screen.render().as_bytes());
+    if let Some(warning) = &stale_warning {
+        eprintln!("warning: {warning}");
+    }
     if !arguments.in_process {
-        report::write(&screen, &digests)?;
+        report::write(&screen, stale_warning.is_none().then_some(&digests))?;
     }
     Ok(if screen.passes() { ExitCode::SUCCESS } else { ExitCode::from(101) })
 }

@@ -13,8 +13,8 @@ use crate::verdict::Outcome;
 use crate::{settings, snapshot};
 
 /// Writes the result to `SCORE_JSON`, or else to `target/score/lab-N.json`, where `cargo workbook` finds it.
-/// `digests` identifies the code that was scored.
-pub(crate) fn write(screen: &Screen<'_>, digests: &BTreeMap<String, u64>) -> Result<(), Error> {
+/// `digests` identifies the code that was scored. If that is unknown, the result is not saved for later.
+pub(crate) fn write(screen: &Screen<'_>, digests: Option<&BTreeMap<String, u64>>) -> Result<(), Error> {
     let report = Report::new(screen.lab, screen.rows.iter().map(score).collect(), screen.task.map(design));
     if let Some(path) = env::var_os(settings::JSON) {
         let path = PathBuf::from(path);
@@ -25,6 +25,7 @@ pub(crate) fn write(screen: &Screen<'_>, digests: &BTreeMap<String, u64>) -> Res
     if screen.seed.is_none()
         && !screen.is_empty()
         && screen.package == format!("lab-{}", screen.lab)
+        && let Some(digests) = digests
         && let Some(root) = snapshot::root(screen.lab)
     {
         // Ignore errors: scoring must also work in a read-only checkout.

@@ -187,8 +187,9 @@ fn main() -> ExitCode {
         a_run_records_the_code_that_it_scored,
         a_run_for_a_debugger_is_not_saved,
         programs_cannot_run_in_process,
-        a_stale_build_is_neither_scored_nor_saved,
-        a_stale_program_is_found_after_another_was_rebuilt,
+        a_current_build_is_scored_beside_outdated_ones,
+        a_restored_file_is_refused_beside_current_builds,
+        a_build_that_only_may_be_stale_gets_a_warning,
         an_edit_during_the_build_is_not_scored,
         an_unchanged_lab_gets_no_warning,
     ];

@@ -6,6 +6,9 @@
 //!
 //! The compiler leaves a dep-info file (`lab_1-HASH.d`) for each crate, which says when it read which files.
 //! The first time that we see a build, we store the text of these files beside it, and later we compare.
+//! Until then, we can only guess from the times of the files.
+
+mod suite;
 
 use std::collections::BTreeMap;
 use std::fs::{self, File, Metadata};
@@ -30,6 +33,8 @@ pub struct Build {
     sources: Vec<PathBuf>,
     /// The lab's `src/lib.rs`, relative to the root. All of the lab's crates depend on it.
     library: PathBuf,
+    /// Whether cargo's records show that the suite runs this build.
+    is_in_use: bool,
 }
 
 /// `lab_1-HASH.sources.json`: the code from which a build was compiled.
@@ -67,18 +72,6 @@ impl Build {
         builds
     }
 
-    /// The builds that a lab's suite runs: for each crate, the last one before the `suite` itself was built.
-    /// There are none if the suite was built from a copy of the lab.
-    pub fn in_suite(root: &Path, suite: &Path, lab: u32) -> Vec<Build> {
-        let own = Build::read(root, &suite.with_extension("d"), lab);
-        let (Some(_), Some(profile), Some(linked)) = (own, profile_folder(suite), modified(suite)) else {
-            return Vec::new();
-        };
-        let earlier = Build::all(root, profile, lab).into_iter().filter(|build| build.time <= linked);
-        let by_crate = BTreeMap::from_iter(earlier.map(|build| (build.sources[0].clone(), build)));
-        by_crate.into_values().collect()
-    }
-
     /// Reads a dep-info file, unless its crate is not part of this lab.
     fn read(root: &Path, dep_info: &Path, lab: u32) -> Option<Build> {
         let text = fs::read_to_string(dep_info).ok()?;
@@ -95,19 +88,18 @@ impl Build {
             time: modified(dep_info)?,
             sources,
             library,
+            is_in_use: false,
         })
     }
 
     /// The first file that has changed since it was compiled, relative to the root. If none has, the code is
     /// recorded for the next call.
     pub fn changed_file(&self) -> Option<&Path> {
-        let path = self.dep_info.with_extension("sources.json");
         let text = |file: &PathBuf| {
             String::from_utf8_lossy(&fs::read(self.root.join(file)).unwrap_or_default()).into_owned()
         };
-        let record = fs::read(&path).ok().and_then(|json| serde_json::from_slice::<Record>(&json).ok());
         let mut files = self.sources.iter();
-        if let Some(record) = record.filter(|record| record.built == self.time) {
+        if let Some(record) = self.record() {
             return files.find(|file| record.sources.get(*file) != Some(&text(file))).map(PathBuf::as_path);
         }
         // Read the code before the times, so that an edit in between cannot be recorded as compiled.
@@ -115,10 +107,28 @@ impl Build {
         let changed = files.find(|file| self.is_newer(file));
         if changed.is_none() {
             // Ignore errors: without a record, the next call relies on the times again.
-            let _ =
-                serde_json::to_vec(&Record { built: self.time, sources }).map(|json| fs::write(path, json));
+            let record = Record { built: self.time, sources };
+            let _ = serde_json::to_vec(&record).map(|json| fs::write(self.record_path(), json));
         }
         changed.map(PathBuf::as_path)
+    }
+
+    /// Whether a [changed file](Build::changed_file) proves that the suite runs an outdated build.
+    ///
+    /// Without a record, it takes a time that cargo would act on. A file whose status alone has changed may
+    /// have been restored, but it may also have got new permissions, or been moved away and back.
+    pub fn is_certain(&self) -> bool {
+        self.is_in_use && (self.record().is_some() || !self.looks_fresh())
+    }
+
+    /// The code from which this build was compiled, if we have seen the build before.
+    fn record(&self) -> Option<Record> {
+        let record: Record = serde_json::from_slice(&fs::read(self.record_path()).ok()?).ok()?;
+        (record.built == self.time).then_some(record)
+    }
+
+    fn record_path(&self) -> PathBuf {
+        self.dep_info.with_extension("sources.json")
     }
 
     /// Whether a file was written or moved into place after this build.

@@ -28,7 +28,7 @@ pub(crate) fn prepare(repo: &Repo, labs: &[u32]) -> Result<()> {
         // Build each lab separately, as learners do: a joint build may enable different features.
         let tests = run(&["test", "--package", &lab.package(), "--no-run"]);
         follow(tests, &format!("the tests of lab {}", lab.id))?;
-        rebuild::record(repo, lab)?;
+        rebuild::check(repo, lab)?;
     }
     let labs: Vec<String> = labs.iter().map(|lab| lab.id.to_string()).collect();
     say!(

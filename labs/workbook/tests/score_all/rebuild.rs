@@ -72,3 +72,15 @@ fn an_unchanged_lab_is_not_touched() {
     }
     assert_eq!(modified(), before);
 }
+
+#[test]
+fn a_build_that_only_may_be_stale_is_not_run() {
+    let copy = tiny_lab();
+    let (spare, helper) = (path(&copy, "src/helper.rs.bak"), path(&copy, "src/helper.rs"));
+    fs::write(&spare, "pub const ANSWER: u8 = 42;").unwrap();
+    fs::write(&helper, "pub const ANSWER: u8 = 7;").unwrap();
+    run(&copy, env!("CARGO"), &["test", "--package", "lab-1", "--test", "score", "--no-run"]);
+    fs::rename(spare, helper).unwrap();
+    let output = workbook(&copy, &["score", "1.1"]);
+    assert!(output.contains("The answer is 42."), "{output}");
+}
