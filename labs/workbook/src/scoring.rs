@@ -379,6 +379,7 @@ pub(crate) fn fresh_output(repo: &Repo, package: &str, suite: &mut Command) -> R
 fn output_with_progress(suite: &mut Command) -> Result<process::Output> {
     let mut child =
         suite.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().context("cannot run cargo")?;
+    let _watchdog = launch::Watchdog::start(&child);
     let stderr = child.stderr.take().expect("standard error is piped");
     let reader = thread::spawn(|| forward_progress(BufReader::new(stderr), io::stderr()));
     let output = child.wait_with_output().context("cannot read cargo's output")?;

@@ -8,6 +8,8 @@ use std::env;
 use std::io::{self, IsTerminal};
 use std::path::Path;
 use std::process::{Command, Stdio};
+use std::sync::mpsc;
+use std::thread;
 
 use anyhow::{Context, Result};
 use colored::Colorize;
@@ -143,19 +145,27 @@ fn can_be_watched(run: &FailedRun) -> bool {
 
 /// Serves the book with a page for this run until Ctrl-C.
 fn watch(repo: &Repo, run: &Path, open: bool) -> Result<()> {
-    // Let Ctrl-C stop only the book's server, so that this program can clean up.
-    ctrlc::set_handler(|| {}).context("cannot listen for Ctrl-C")?;
+    // Let Ctrl-C and `kill` stop only the book's server, so that this program can clean up.
+    let (stop, stopped) = mpsc::channel();
+    ctrlc::set_handler(move || {
+        let _ = stop.send(());
+    })
+    .context("cannot listen for Ctrl-C")?;
+
     let book_server = book_server::english_server(repo)?;
     let context = || "cannot serve the run";
     let mut command = Command::new(env::current_exe().with_context(context)?);
     command.arg("tend").arg(book_server).args(["serve", "--port", "0", "--run"]).arg(run);
     command.args(open.then_some("--open")).current_dir(&repo.root).stdin(Stdio::piped());
     let mut child = command.spawn().with_context(context)?;
+
     // The server exits when this pipe closes, even if this program is killed.
     let pipe = child.stdin.take();
-    let ended = child.wait();
-    drop(pipe);
-    ended.map(drop).with_context(context)
+    thread::spawn(move || {
+        let _ = stopped.recv();
+        drop(pipe);
+    });
+    child.wait().map(drop).with_context(context)
 }
 
 /// Lays out two runs in columns, and marks the differing rows, starting at `divergence`.

@@ -13,6 +13,8 @@ mod polling;
 mod progress;
 #[path = "score_all/rebuild.rs"]
 mod rebuild;
+#[path = "score_all/show.rs"]
+mod show;
 #[path = "score_all/unscored.rs"]
 mod unscored;
 #[cfg(target_os = "linux")]

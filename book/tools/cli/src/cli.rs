@@ -156,17 +156,17 @@ fn run(task: Task, translation: Option<Translation>) -> Result<ExitCode> {
 }
 
 /// Builds the program of another package, and runs it with our arguments.
+///
+/// Cargo and `launch` also replace themselves, so the program keeps our process ID, and `kill` reaches it.
 fn run_package(workspace: &Workspace, package: &str) -> Result<ExitCode> {
-    let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
-    let status = Command::new(cargo)
+    let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+    cargo
         .args(["run", "--quiet", "--profile", "reader", "--package", "launch"])
         .arg("--manifest-path")
         .arg(workspace.root.join("Cargo.toml"))
         .args(["--", "--package", package])
-        .args(std::env::args_os().skip(1))
-        .status()
-        .context("cargo does not start")?;
-    Ok(status.code().and_then(|code| u8::try_from(code).ok()).map_or(ExitCode::FAILURE, ExitCode::from))
+        .args(std::env::args_os().skip(1));
+    launch::hand_over(&mut cargo).context("cargo does not start")
 }
 
 /// Parses the number of a lab whose code runs in a node.

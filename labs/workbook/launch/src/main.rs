@@ -6,9 +6,10 @@
 use std::env;
 use std::error::Error;
 use std::ffi::OsString;
-use std::io::{self, IsTerminal};
-use std::path::Path;
+use std::io;
 use std::process::{Command, ExitCode, ExitStatus, Stdio};
+
+use launch::Watchdog;
 
 fn main() -> ExitCode {
     let arguments: Vec<OsString> = env::args_os().skip(1).collect();
@@ -49,10 +50,10 @@ fn run(package: &str, arguments: &[OsString]) -> Result<ExitCode, Box<dyn Error>
     let status = build(package, binaries).map_err(|error| format!("cannot run cargo: {error}"))?;
     if !status.success() {
         launch::fail_eval();
-        return Ok(code(status));
+        return Ok(launch::exit_code(status));
     }
     let program = program(package);
-    hand_over(&program, arguments)
+    launch::hand_over(Command::new(&program).args(arguments))
         .map_err(|error| format!("cannot run {}: {error}", program.display()).into())
 }
 
@@ -69,26 +70,9 @@ fn build(package: &str, binaries: &[&str]) -> io::Result<ExitStatus> {
     let packages = if package == "book-preprocessor" { &[][..] } else { &launch::PACKAGES };
     cargo.args(launch::BUILD).args(packages).args(["--quiet", "--package", package]).stdin(Stdio::null());
     cargo.args(binaries.iter().flat_map(|binary| ["--bin", binary]));
-    if io::stderr().is_terminal() {
-        cargo.env("CARGO_TERM_PROGRESS_WHEN", "always").env("CARGO_TERM_PROGRESS_WIDTH", "60");
-    }
-    cargo.status()
-}
+    launch::show_progress(&mut cargo);
 
-/// Replaces this process with the program, which inherits the terminal and signals.
-#[cfg(unix)]
-fn hand_over(program: &Path, arguments: &[OsString]) -> io::Result<ExitCode> {
-    use std::os::unix::process::CommandExt;
-    Err(Command::new(program).args(arguments).exec())
-}
-
-/// Runs the program and passes on its exit code, on systems without `exec`.
-#[cfg(not(unix))]
-fn hand_over(program: &Path, arguments: &[OsString]) -> io::Result<ExitCode> {
-    Command::new(program).args(arguments).status().map(code)
-}
-
-fn code(status: ExitStatus) -> ExitCode {
-    // A process that was killed by a signal has no exit code.
-    status.code().and_then(|code| u8::try_from(code).ok()).map_or(ExitCode::FAILURE, ExitCode::from)
+    let mut cargo = cargo.spawn()?;
+    let _watchdog = Watchdog::start(&cargo);
+    cargo.wait()
 }

@@ -4,13 +4,14 @@
 use std::fs;
 use std::io::Write;
 use std::path::PathBuf;
-use std::process::{Command, Output, Stdio};
+use std::process::{Child, Command, Output, Stdio};
 
 use tempfile::TempDir;
 
 /// A fake cargo. It logs its arguments, and builds a `workbook` that echoes its arguments and input.
 const CARGO: &str = r#"
 echo "$*" >> cargo.log
+[ -e slow ] && . ./slow
 [ -e broken ] && { echo "error: broken" >&2; exit 101; }
 printf '%s' 'for word; do echo "<$word>"; done; cat; echo words >&2; exit 7' > bin/workbook.new
 { echo '#!/bin/sh'; cat bin/workbook.new; } > bin/workbook
@@ -38,8 +39,8 @@ impl Sandbox {
         self.0.path().join(name)
     }
 
-    fn run(&self, arguments: &[&str], input: &str) -> Output {
-        let mut launch = Command::new(self.path("bin/launch"))
+    fn start(&self, arguments: &[&str]) -> Child {
+        Command::new(self.path("bin/launch"))
             .args(arguments)
             .current_dir(self.0.path())
             .env("CARGO", self.path("cargo"))
@@ -47,7 +48,11 @@ impl Sandbox {
             .stdout(Stdio::piped())
             .stderr(Stdio::piped())
             .spawn()
-            .expect("it starts");
+            .expect("it starts")
+    }
+
+    fn run(&self, arguments: &[&str], input: &str) -> Output {
+        let mut launch = self.start(arguments);
         // Ignore a failed write: if `launch` does not read its input, the test fails on the output.
         let _ = launch.stdin.take().expect("a pipe").write_all(input.as_bytes());
         launch.wait_with_output().expect("it ends")
@@ -94,4 +99,31 @@ fn an_outdated_program_is_not_run_after_a_failed_build() {
     let failed = sandbox.run(&["score"], "");
     assert_eq!((failed.status.code(), text(&failed.stdout)), (Some(101), ""));
     assert_eq!(text(&failed.stderr), "error: broken\n");
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+fn kill_stops_the_build() {
+    use std::io::Read;
+
+    // The build waits until `launch` has a second child, which is the watchdog. A signal then ends it, or
+    // else it reports that it has run to its end.
+    const SLOW: &str = r#"
+        for try in $(seq 200); do
+            [ "$(grep -ls "^PPid:.$PPID\$" /proc/[0-9]*/status | wc -l)" -ge 2 ] && break
+        done
+        sleep 30 &
+        trap 'kill -9 $!; exit' TERM
+        echo
+        wait
+        echo finished >&2
+    "#;
+    let sandbox = Sandbox::new();
+    fs::write(sandbox.path("slow"), SLOW).expect("a file");
+    let mut launch = sandbox.start(&[]);
+    launch.stdout.as_mut().expect("a pipe").read_exact(&mut [0]).expect("the build starts");
+
+    launch.kill().expect("it is running");
+    let output = launch.wait_with_output().expect("it ends");
+    assert!(!text(&output.stderr).contains("finished"), "{output:?}");
 }

@@ -34,7 +34,7 @@ impl BookServer {
     /// Builds the program that serves this book, and returns its path.
     pub(super) fn build_server(&self, repo: &Repo) -> Result<PathBuf> {
         match self.translation {
-            // The English server could build and run this program, but as a child that would outlive it.
+            // The English server could build and run this program, but its progress would go to the log.
             Some(_) => server(repo, "translation"),
             None => english_server(repo),
         }

@@ -7,6 +7,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
+use launch::Watchdog;
 use serde_json::Value;
 use terminal::say;
 
@@ -76,6 +77,7 @@ fn run(mut command: Command, what: &str) -> Result<Output> {
     }
     command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut child = command.spawn().context("cannot run cargo")?;
+    let _watchdog = Watchdog::start(&child);
     let errors = child.stderr.take().context("cargo has no standard error")?;
     let is_terminal = io::stdout().is_terminal();
     let mut progress = ProgressLine { what, is_terminal, began: now(), has_work: false };

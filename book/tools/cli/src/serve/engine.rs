@@ -11,6 +11,7 @@ use std::sync::mpsc::{Sender, channel};
 
 use anyhow::{Context, Result};
 use formats::stale_build::{self, Build};
+use launch::Watchdog;
 use tiny_http::{Method, Request, Response};
 
 use super::{header, respond};
@@ -35,14 +36,22 @@ impl Engine {
     /// Starts the engine, but only if the server listens on a loopback address.
     pub(super) fn start(address: SocketAddr, mut program: Command) -> Option<Engine> {
         if !address.ip().is_loopback() {
+            eprintln!("warning: the scenes do not run your code, because --mine needs a loopback --hostname");
             return None;
         }
+
+        // The first build takes minutes, and a scene that waits for it looks broken.
+        println!(
+            "Building the scenes' engine with your code. You can read meanwhile, but scenes wait for it."
+        );
         let (requests, asked) = channel::<(String, Request)>();
         std::thread::spawn(move || {
             let mut player = match Player::start(&mut program) {
                 Ok(player) => player,
                 Err(why) => return eprintln!("the scenes' engine does not start: {why}"),
             };
+            println!("The scenes now run your code.");
+
             for (text, request) in asked {
                 let answer = match player.answer(&text) {
                     Ok(answer) => {
@@ -103,6 +112,7 @@ pub(super) fn program(root: &Path, mine: &[u32]) -> Command {
     for lab in mine {
         command.args(["--features", &format!("lab-{lab}")]);
     }
+    launch::show_progress(&mut command);
     command
 }
 
@@ -120,13 +130,16 @@ pub(super) fn touch_stale_labs(root: &Path, mine: &[u32]) -> Result<()> {
 struct Player {
     process: Child,
     answers: BufReader<std::process::ChildStdout>,
+    /// The process is cargo at first, which does not read its input.
+    _watchdog: Watchdog,
 }
 
 impl Player {
     fn start(command: &mut Command) -> Result<Player> {
         let mut process = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn()?;
+        let watchdog = Watchdog::start(&process);
         let answers = BufReader::new(process.stdout.take().context("it has no output")?);
-        let mut player = Player { process, answers };
+        let mut player = Player { process, answers, _watchdog: watchdog };
         // Block until the engine is built and answers an empty request.
         player.answer("{}")?;
         Ok(player)
