@@ -1,8 +1,13 @@
 //! What `cluster status` tells the reader to type. Each command must work in the state that was observed, and
 //! none may discard keys that another command could save.
 
+mod data_set;
 mod membership;
+mod overwrite;
 mod replication;
+mod snapshot;
+#[cfg(test)]
+mod tests;
 
 use super::availability::{Refusal, Writes};
 use super::discovery::Subject;
@@ -23,19 +28,19 @@ pub(super) fn lines(
 ) -> Vec<String> {
     let nodes = &table.observations;
     let client = programs::client_name(repo);
-    let mut orphans = replication::orphans(nodes);
-    orphans.retain(|one| one.keys() > Some(0));
-    let mut lines = Vec::new();
-    if !orphans.is_empty() {
-        lines.push(replication::restart_warning(repo, nodes, &orphans));
-    }
-    lines.extend(restarts(repo, subject, table));
+    let is_partitioned = matches!(subject, Subject::Plan(plan) if !plan.partition.is_empty());
+
+    // Readers type from the top, so whatever protects the keys comes first.
+    let needs_reconnecting = is_partitioned || nodes.iter().any(NodeStatus::is_unreachable);
+    let warning = needs_reconnecting.then(|| overwrite::warning(repo, nodes)).flatten();
+    let is_safe = warning.as_ref().is_none_or(|warning| warning.makes_restart_safe);
+    let mut lines = Vec::from_iter(warning.map(|warning| warning.text));
+    lines.extend(resume_silent(nodes));
+    lines.extend(restarts(repo, subject, table, is_safe));
     lines.extend(membership::restarts(nodes));
-    lines.extend(resume(nodes.iter().filter_map(|one| match one.answer {
-        Err(Unavailable::Silent(pid)) => Some((one.node.name.as_str(), pid)),
-        _ => None,
-    })));
-    if matches!(subject, Subject::Plan(plan) if !plan.partition.is_empty()) {
+    if is_partitioned && !is_safe {
+        lines.push("The network is partitioned. Once the keys are safe, `cluster heal` heals it.".into());
+    } else if is_partitioned {
         lines.push("The network is partitioned. To heal it: cargo workbook cluster heal".into());
         if writes == Writes::SplitBrain {
             lines.push("A master that is then demoted loses the writes that only it has.".into());
@@ -59,11 +64,8 @@ pub(super) fn lines(
     let is_by_hand = |one: &&NodeStatus| {
         matches!(one.answer, Err(Unavailable::Error(_))) && cluster::started(repo, &one.node).is_none()
     };
-    if let Some(name) = nodes.iter().find(is_by_hand).map(|one| &one.node.name) {
-        lines.push(format!(
-            "{name} was started by hand. To restart it with the usual options:\n    \
-             cargo workbook cluster kill {name}\n    {UP}"
-        ));
+    if let Some(one) = nodes.iter().find(is_by_hand) {
+        lines.push(replace_by_hand(&one.node));
         return lines;
     }
     lines.extend(error.map(|text| text + "."));
@@ -99,11 +101,19 @@ fn repair(repo: &Repo, nodes: &[NodeStatus], writes: Writes, is_only_problem: bo
     if !is_only_problem || !matches!(writes, Writes::SplitBrain | Writes::Refused) {
         return None;
     }
-    let (master, commands) = replication::unite(repo, nodes)?;
-    Some(steps(
-        &format!("To make {master} the only master, whose keys replace those of the others:"),
-        &commands,
-    ))
+    replication::repair(repo, nodes)
+}
+
+/// How to get the usual options back for a node that the reader has started, and that returns an error.
+fn replace_by_hand(node: &Node) -> String {
+    let name = &node.name;
+    let kill = format!("cargo workbook cluster kill {name}");
+    if node.is_durable {
+        let heading = format!("{name} was started by hand. To restart it with the usual options:");
+        return steps(&heading, &[kill, UP.into()]);
+    }
+    // `kill` then compares the other nodes, and says whether a restart is safe.
+    format!("{name} was started by hand, and may hold keys. If you can do without them, use `{kill}`.")
 }
 
 /// How to give a sentinel its master again after `SENTINEL REMOVE`.
@@ -140,15 +150,14 @@ pub(super) fn remove_password(repo: &Repo, node: &Node) -> String {
     steps(&heading, &[format!("{client} -p {port} --askpass {command}")])
 }
 
-/// What a restart would do to the replicas of these crashed nodes. `None` if it is harmless.
-pub(super) fn restart_warning(repo: &Repo, nodes: &[NodeStatus], crashed: &[u16]) -> Option<String> {
-    let mut orphans = replication::orphans(nodes);
-    orphans.retain(|one| one.master_port().is_some_and(|port| crashed.contains(&port)));
-    (!orphans.is_empty()).then(|| replication::restart_warning(repo, nodes, &orphans))
+/// What to do before the crashed nodes are restarted. Empty if a restart is harmless.
+pub(super) fn before_restart(repo: &Repo, nodes: &[NodeStatus]) -> Vec<String> {
+    let Some(warning) = overwrite::warning(repo, nodes) else { return Vec::new() };
+    [warning.text].into_iter().chain(resume_silent(nodes)).collect()
 }
 
-/// How to restart the nodes that are down.
-fn restarts(repo: &Repo, subject: &Subject, table: &StatusTable) -> Vec<String> {
+/// How to restart the nodes that are down. Unless that `is_safe`, it does not read as the next step.
+fn restarts(repo: &Repo, subject: &Subject, table: &StatusTable, is_safe: bool) -> Vec<String> {
     let section = SectionServers::load(repo);
     let is_known = |one: &&NodeStatus| {
         matches!(subject, Subject::Plan(_))
@@ -162,16 +171,32 @@ fn restarts(repo: &Repo, subject: &Subject, table: &StatusTable) -> Vec<String> 
         UP
     };
     let groups = [(known, up), (others, BY_HAND)].into_iter().filter(|(nodes, _)| !nodes.is_empty());
-    groups
-        .map(|(nodes, how)| {
-            format!("{}: {how}", clause(&nodes, "is down. To restart it", "are down. To restart them"))
-        })
-        .collect()
+    let line = |(nodes, how): (Vec<&NodeStatus>, &str)| {
+        if is_safe {
+            return format!(
+                "{}: {how}",
+                clause(&nodes, "is down. To restart it", "are down. To restart them")
+            );
+        }
+        let how = if how == BY_HAND { how.to_owned() } else { format!("use `{UP}`.") };
+        format!(
+            "{} down. Once the keys are safe, or if you can do without them, {how}",
+            clause(&nodes, "is", "are")
+        )
+    };
+    groups.map(line).collect()
 }
 
 /// The two ways to restart a server. `up` does not know the options of one that the reader has started.
 pub(super) const UP: &str = "cargo workbook cluster up";
 pub(super) const BY_HAND: &str = "repeat your own command, in the same folder.";
+
+fn resume_silent(nodes: &[NodeStatus]) -> Option<String> {
+    resume(nodes.iter().filter_map(|one| match one.answer {
+        Err(Unavailable::Silent(pid)) => Some((one.node.name.as_str(), pid)),
+        _ => None,
+    }))
+}
 
 /// How to resume those of these named processes that are suspended. `None` if none is.
 pub(super) fn resume<'a>(nodes: impl IntoIterator<Item = (&'a str, u32)>) -> Option<String> {

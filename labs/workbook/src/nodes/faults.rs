@@ -40,19 +40,21 @@ pub(super) fn kill(repo: &Repo, names: &[String]) -> Result<()> {
     }
     action_log::record(repo, "kill", victims.iter().map(|victim| &victim.name));
     for victim in &victims {
-        match &victim.node {
-            Some(node) => kill_node(repo, node, victim.pid)?,
-            None => kill_server(repo, victim)?,
-        }
+        crash(repo, victim)?;
     }
-    let table = match &subject {
-        Subject::Plan(plan) if plan.shape.is_durable() => return Ok(()),
-        Subject::Plan(plan) => combined_status::state(repo, plan),
-        _ => discovery::table(repo, &discovery::servers(repo)),
+
+    let mut headline = match &subject {
+        Subject::Plan(plan) if plan.shape.is_durable() => Vec::new(),
+        Subject::Plan(plan) => advice::before_restart(repo, &combined_status::state(repo, plan).observations),
+        _ => advice::before_restart(repo, &discovery::table(repo, &discovery::servers(repo)).observations),
     };
-    let ports = Vec::from_iter(victims.iter().filter_map(|victim| victim.port));
-    if let Some(warning) = advice::restart_warning(repo, &table.observations, &ports) {
-        StatusTable { headline: vec![warning], ..StatusTable::default() }.print();
+    let is_restart_safe = headline.is_empty();
+    for victim in &victims {
+        report(repo, victim, is_restart_safe);
+    }
+    if !is_restart_safe {
+        headline.push("For the next step: cargo workbook cluster status".into());
+        StatusTable { headline, ..StatusTable::default() }.print();
     }
     Ok(())
 }
@@ -85,27 +87,32 @@ fn select(repo: &Repo, subject: &Subject, name: &str) -> Result<Victim> {
     }
 }
 
-fn kill_node(repo: &Repo, node: &Node, pid: u32) -> Result<()> {
-    cluster::crash_process(repo, node, pid)?;
-    say!("  {} (process {pid}) has crashed. To restart it: {}", node.name, advice::UP);
+fn crash(repo: &Repo, Victim { pid, node, .. }: &Victim) -> Result<()> {
+    if let Some(node) = node {
+        return cluster::crash_process(repo, node, *pid);
+    }
+    process::signal(*pid, Signal::Kill)?;
+    wait_until(READY_TRIES, || discovery::servers(repo).iter().all(|other| other.pid != *pid));
+    Ok(())
+}
+
+fn report(repo: &Repo, Victim { name, pid, port, node }: &Victim, is_restart_safe: bool) {
+    let is_in_section =
+        SectionServers::load(repo).zip(*port).is_some_and(|(section, port)| section.has(port));
+    let how = if node.is_some() || is_in_section { advice::UP } else { advice::BY_HAND };
+    let restart = if is_restart_safe { format!(" To restart it: {how}") } else { String::new() };
+    say!("  {name} (process {pid}) has crashed.{restart}");
+
     // A process that has just exited may hold its sockets a moment longer.
-    if !wait_until(ports::RELEASE_POLLS, || !ports::accepts(node.port)) {
+    if let Some(node) = node
+        && !wait_until(ports::RELEASE_POLLS, || !ports::accepts(node.port))
+    {
         say!(
             "  Meanwhile, {}. {}",
             combined_status::other_listener(node),
             combined_status::STRAY_CONNECTIONS
         );
     }
-    Ok(())
-}
-
-fn kill_server(repo: &Repo, Victim { name, pid, port, .. }: &Victim) -> Result<()> {
-    process::signal(*pid, Signal::Kill)?;
-    wait_until(READY_TRIES, || discovery::servers(repo).iter().all(|other| other.pid != *pid));
-    let is_known = SectionServers::load(repo).zip(*port).is_some_and(|(section, port)| section.has(port));
-    let how = if is_known { advice::UP } else { advice::BY_HAND };
-    say!("  {name} (process {pid}) has crashed. To restart it: {how}");
-    Ok(())
 }
 
 /// Replaces `master` or `replica` with the name of a node that has this role, unless a node has that name. If

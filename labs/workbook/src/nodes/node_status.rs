@@ -101,7 +101,12 @@ impl NodeStatus {
     pub(super) fn peers(&self) -> impl Iterator<Item = u16> {
         let members = self.view().into_iter().flat_map(|view| &view.rows).map(|row| row.port);
         let master = self.master_port().or(self.configuration().map(|(_, port)| port));
-        members.chain(master).chain(client::replicas(self.info().unwrap_or_default()))
+        members.chain(master).chain(self.replicas())
+    }
+
+    /// The ports of the node's connected replicas.
+    pub(super) fn replicas(&self) -> impl Iterator<Item = u16> {
+        client::replicas(self.info().unwrap_or_default())
     }
 
     pub(super) fn is_down(&self) -> bool {

@@ -38,9 +38,12 @@ fn show(repo: &Repo, subject: &Subject, is_after_up: bool) {
         Subject::Nothing => String::new(),
     };
     let has_pointer = !matches!(subject, Subject::Nothing) && log::has_role_change(repo);
-    let footer =
-        if has_pointer { format!("\n  Roles have changed. {}{footer}", log::POINTER) } else { footer };
+    let footer = if has_pointer { with_log_pointer(&footer) } else { footer };
     println!("{}", layout(table, &footer, terminal::columns(), terminal::rows()));
+}
+
+fn with_log_pointer(footer: &str) -> String {
+    format!("\n  Roles have changed. {}\n{}", log::POINTER, footer.trim_start_matches('\n'))
 }
 
 pub(super) fn watch(repo: &Repo, logs: log::Follower) -> Result<()> {
@@ -196,6 +199,13 @@ mod tests {
         let table =
             StatusTable { headline: vec![format!("To repair it:\n    {command}")], ..StatusTable::default() };
         assert!(layout(table, "", Some(60), Some(24)).contains(command));
+    }
+
+    #[test]
+    fn the_pointer_to_the_log_ends_its_line() {
+        for footer in [storage::no_aof_warning(), "\n  Logs: here\n".into()] {
+            assert!(with_log_pointer(&footer).contains("cluster log\n  "), "{footer}");
+        }
     }
 
     #[test]

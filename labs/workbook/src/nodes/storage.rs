@@ -1,6 +1,6 @@
 //! What a node keeps on disk, and therefore what survives a crash.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{fs, io};
 
@@ -15,6 +15,9 @@ const CONFIG_FILE: &str = "redis.conf";
 
 /// A node's snapshot, in its directory.
 const SNAPSHOT_FILE: &str = "dump.rdb";
+
+/// A durable node's AOF, in its directory.
+const AOF_FOLDER: &str = "appendonlydir";
 
 pub(super) const DELETED: &str = "Deleted the nodes' data. Their logs stay until new nodes start.";
 
@@ -47,10 +50,12 @@ pub(super) fn configured_master(repo: &Repo, node: &Node) -> Option<u16> {
     text.lines().rev().find_map(|line| line.strip_prefix("replicaof "))?.rsplit(' ').next()?.parse().ok()
 }
 
-/// Whether `up` restarts this node as a master without keys. That is unknown for a section's server.
-pub(super) fn restarts_as_empty_master(repo: &Repo, node: &Node) -> bool {
-    let has_snapshot = nodes_folder(repo).join(&node.name).join(SNAPSHOT_FILE).exists();
-    node.process_name.is_none() && node.replica_of.is_none() && !node.is_durable && !has_snapshot
+/// The AOF folder or the snapshot that `up` makes this node load. `None` if there is none, and for a
+/// section's server, whose files we do not know.
+pub(super) fn data_path(repo: &Repo, node: &Node) -> Option<PathBuf> {
+    let name = if node.is_durable { AOF_FOLDER } else { SNAPSHOT_FILE };
+    let path = nodes_folder(repo).join(&node.name).join(name);
+    (node.process_name.is_none() && path.exists()).then_some(path)
 }
 
 /// Deletes a node's persistent files, so that it next starts without the old configuration and keys.
@@ -59,7 +64,7 @@ pub(super) fn delete(repo: &Repo, node: &Node) {
     for file in [CONFIG_FILE, sentinels::FILE, "nodes.conf", SNAPSHOT_FILE] {
         let _ = fs::remove_file(directory.join(file));
     }
-    let _ = fs::remove_dir_all(directory.join("appendonlydir"));
+    let _ = fs::remove_dir_all(directory.join(AOF_FOLDER));
 }
 
 /// Deletes what earlier nodes have left behind, before a new plan is saved and its `nodes` start.

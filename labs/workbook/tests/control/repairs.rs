@@ -40,14 +40,39 @@ fn a_replication_cycle_is_repaired_in_favour_of_the_newest_data() {
 
 #[test]
 #[ignore = "uses the book's ports"]
-fn a_split_brain_is_repaired_after_copying_the_keys_that_it_discards() {
+fn the_reader_decides_a_split_brain_after_copying_both_sides() {
     let script = "
         cargo workbook cluster up --with-redis; ha-cli -p 7001 REPLICAOF NO ONE
         ha-cli -p 7000 MSET a 1 b 2 c 3 d 4; ha-cli -p 7001 SET only here
-        small status; obey; await link_status:up ha-cli -p 7001 INFO replication; small status
+        small status; obey; ha-cli -p 7001 ROLE
+        ha-cli -p 7001 REPLICAOF 127.0.0.1 7000; await link_status:up ha-cli -p 7001 INFO replication
+        small status
         ha-server --port 7002 --dir target/cluster/replica --dbfilename copy-1.rdb > log &
         await PONG ha-cli -p 7002 PING; ha-cli -p 7002 GET only";
-    expect(script, &["Split brain", "accepted by master", "\nhere"]);
+    let seen = ["Split brain", "Cannot tell", "master has 4 keys", "replica has 1 key"];
+    expect(script, &[&seen[..], &["\nmaster\n", "accepted by master", "\nhere"]].concat());
+}
+
+#[test]
+#[ignore = "uses the book's ports"]
+fn a_suspended_replica_is_compared_before_its_master_restarts() {
+    let script = "
+        cargo workbook cluster up > log; ha-cli -p 7000 SET key kept; await kept ha-cli -p 7001 GET key
+        kill -STOP $(cat target/cluster/replica.pid); small kill master; small status
+        grep 'cluster up$' screen && false; follow 'kill -CONT'; small status";
+    let screen = expect(script, &["may hold keys", "may hold keys", "-p 7001 REPLICAOF NO ONE"]);
+    assert!(!screen.contains("has crashed. To restart"), "{screen}");
+}
+
+#[test]
+#[ignore = "uses the book's ports"]
+fn a_crashed_replica_with_the_last_snapshot_is_restarted_without_its_master() {
+    let script = "
+        cargo workbook cluster up --with-redis > log; ha-cli -p 7000 SET key kept
+        await kept ha-cli -p 7001 GET key; ha-cli -p 7001 SAVE
+        cargo workbook cluster kill master replica; cargo workbook cluster up master";
+    let steps = "cluster kill master\n      cargo workbook cluster up replica\n";
+    expect(script, &["`up` will empty replica", "Writes are accepted", steps]);
 }
 
 #[test]
