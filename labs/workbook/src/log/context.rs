@@ -162,7 +162,7 @@ impl State {
             }
             Event::Cluster(Cluster::Failed { node, .. }) => self.flagged.extend(node.id.clone()),
             Event::Cluster(Cluster::Cleared { node }) => {
-                self.flagged.retain(|id| node.id.as_ref() != Some(id))
+                self.flagged.retain(|id| node.id.as_ref() != Some(id));
             }
             // The cluster was complete until now, so no earlier line has flagged a master.
             Event::Cluster(Cluster::Down) => self.knows_all_flags = true,
@@ -273,7 +273,7 @@ impl State {
                 self.has_served |= has_master_role && self.master.is_none();
             }
             Event::Replica(Replica::FullSyncDone | Replica::PartialSyncDone) => {
-                (self.is_cut_off, self.is_stepping_down) = (false, false)
+                (self.is_cut_off, self.is_stepping_down) = (false, false);
             }
             // A replica that is promoted closes the link itself.
             event => self.is_cut_off |= event.is_link_failure() && !has_master_role && !self.has_served,

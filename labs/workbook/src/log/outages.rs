@@ -188,7 +188,7 @@ impl<'a> Follower<'a> {
             Sentinel::Down(_) => outage.flag = outage.flag.or(Some(index)),
             // The log may begin after the flag.
             Sentinel::ObjectivelyDown { .. } => {
-                (outage.flag, outage.quorum) = (outage.flag.or(Some(index)), Some(index))
+                (outage.flag, outage.quorum) = (outage.flag.or(Some(index)), Some(index));
             }
             Sentinel::Attempt(_) => outage.attempts.push(Attempt {
                 step: index,
@@ -230,7 +230,7 @@ impl<'a> Follower<'a> {
             }
             Sentinel::Reset(_) => state.absent.clear(),
             Sentinel::Tilt => {
-                state.open.values().take(MAX_ABSENT).for_each(|at| self.outages[*at].obstacles.push(index))
+                state.open.values().take(MAX_ABSENT).for_each(|at| self.outages[*at].obstacles.push(index));
             }
             _ => {}
         }
@@ -245,7 +245,7 @@ impl<'a> Follower<'a> {
                 outage.flag = outage.flag.or(Some(index));
             }
             Cluster::Cleared { node } => {
-                member(node).iter().for_each(|node| self.end(state, node, End::Recovered(index)))
+                member(node).iter().for_each(|node| self.end(state, node, End::Recovered(index)));
             }
             Cluster::Manual { .. } => _ = self.open(state, self.master_of(step), step, index),
             Cluster::Election { epoch } => {

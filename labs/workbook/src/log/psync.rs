@@ -235,7 +235,7 @@ impl State {
             Connecting { .. }
                 if steps[request.step].end() < steps[index].time || steps[request.step].entry.count == 1 =>
             {
-                self.request = None
+                self.request = None;
             }
             _ => {}
         }
@@ -283,7 +283,7 @@ impl State {
             Master::TimedOut { replica } => fail(self.served.get(replica), index),
             Master::OutputLimit { is_replica } => self.closed = is_replica.then_some(index).or(closed),
             Master::LinkLost { replica } => {
-                closed.into_iter().for_each(|line| fail(self.served.get(replica), line))
+                closed.into_iter().for_each(|line| fail(self.served.get(replica), line));
             }
             Master::Handover => {}
         }

@@ -159,7 +159,7 @@ impl<'a> State<'a> {
                 self.id.into_iter().for_each(|id| add(Key::Vote(id, candidate, *epoch), Part::Reply));
             }
             Sentinel::VoteReceived { voter, candidate, epoch } => {
-                add(Key::Vote(voter, candidate, *epoch), Part::Receipt)
+                add(Key::Vote(voter, candidate, *epoch), Part::Receipt);
             }
             Sentinel::Promoting { replica, .. } => add(Key::Promotion(replica), Part::Request),
             Sentinel::Promoted { replica, .. } => add(Key::Promotion(replica), Part::Receipt),

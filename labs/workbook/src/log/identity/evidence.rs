@@ -38,7 +38,7 @@ pub(super) fn own_ids(Lines { steps, .. }: Lines<'_>) -> Vec<(&Id, usize)> {
         match step.event() {
             Event::Server(Server::OwnId { id, .. }) => ids.push((id, step.log)),
             Event::Cluster(Cluster::Vote { candidate, epoch }) => {
-                votes.entry(*epoch).or_default().push(&candidate.id)
+                votes.entry(*epoch).or_default().push(&candidate.id);
             }
             Event::Cluster(Cluster::Succession { new, epoch, .. }) => _ = successors.insert(*epoch, &new.id),
             Event::Cluster(Cluster::ConfigEpoch { epoch }) => winners.push((*epoch, step.log)),
@@ -91,7 +91,7 @@ pub(super) fn candidates(Lines { steps, .. }: Lines<'_>) -> Vec<(&Id, usize)> {
                 None => {}
             },
             Sentinel::Elected(master) => {
-                found.extend(votes.remove(&(step.log, master)).map(|id| (id, step.log)))
+                found.extend(votes.remove(&(step.log, master)).map(|id| (id, step.log)));
             }
             _ => {}
         }
@@ -137,7 +137,7 @@ pub(super) fn former_masters(lines: Lines<'_>) -> Vec<(&Id, usize)> {
                 masters.insert(step.log, step.context.master.as_ref().and_then(|master| master.id.as_ref()));
             }
             (Event::Cluster(Cluster::FormerMaster { master }), _) => {
-                _ = masters.insert(step.log, master.id.as_ref())
+                _ = masters.insert(step.log, master.id.as_ref());
             }
             (Event::Server(Server::NewHistory { earlier: Some(earlier), .. }), _) => {
                 let author = authors.get(&**earlier).copied().filter(|author| *author != step.log);
