@@ -54,7 +54,7 @@ fn a_section_has_a_log_without_the_earlier_nodes() {
         cargo workbook cluster up --shape pair > /dev/null; cargo workbook cluster kill master > /dev/null
         eval "$(cargo workbook scratch ch02-restart 2> /dev/null)"
         ha-cli -p 7111 REPLICAOF NO ONE; cargo workbook cluster log --all"#;
-    let screen = Workbook::new().expect(script, &["7111 replaced 7110"]);
+    let screen = Workbook::new().expect(script, &["7111 stopped following 7110"]);
     assert!(!screen.contains("kill master"), "{screen}");
 }
 
