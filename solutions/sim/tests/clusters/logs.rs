@@ -13,9 +13,7 @@ fn conclusions_are_true_after_random_faults() {
     let report = family::check_share("logs of clusters", SEEDS, SHARE, |seed, trace| {
         judge(seed, &[], |watch| play::play_watched(seed, trace, |_| (), |host, _| host, watch))
     });
-    for kind in ["Failover"] {
-        report.require(kind, 1);
-    }
+    report.require("Failover", 1);
 }
 
 #[test]
@@ -23,7 +21,5 @@ fn conclusions_are_true_after_operator_commands() {
     let report = family::check_share("logs of swarm", SEEDS, SHARE, |seed, trace| {
         judge(seed, &[], |watch| swarm::play_watched(seed, trace, watch))
     });
-    for kind in ["Failover"] {
-        report.require(kind, 1);
-    }
+    report.require("Failover", 1);
 }

@@ -87,10 +87,10 @@ impl<'a> Case<'a> {
             let shared = answer.history.earlier.map_or(0, |earlier| earlier.offset.0);
             match gap {
                 Gap::NeverReceived => {
-                    ensure!(answer.reached <= shared, "the master once had more of that stream")
+                    ensure!(answer.reached <= shared, "the master once had more of that stream");
                 }
                 Gap::OlderFiles => {
-                    ensure!(answer.origin != Origin::Master, "its data are not from its files")
+                    ensure!(answer.origin != Origin::Master, "its data are not from its files");
                 }
                 Gap::Unknown => {}
             }
@@ -122,7 +122,7 @@ impl<'a> Case<'a> {
             let process = states().next().map(|state| state.process);
             match cost {
                 Cost::Nothing => {
-                    ensure!(answer.lost_writes.is_empty(), "it has lost {:?}", answer.lost_writes)
+                    ensure!(answer.lost_writes.is_empty(), "it has lost {:?}", answer.lost_writes);
                 }
                 Cost::UnknownAfterRestart => ensure!(process > Some(1), "it has not restarted"),
                 Cost::UnfinishedCopy => ensure!(!self.is_shown_done(lines, sync), "the sync has finished"),

@@ -121,7 +121,7 @@ impl Truth {
                     });
                 }
                 resync::Sync::Answered { conn, partial, .. } => {
-                    self.record_answer(world, node, &process, conn, !partial)
+                    self.record_answer(world, node, &process, conn, !partial);
                 }
             }
         }

@@ -31,9 +31,7 @@ fn conclusions_are_true_after_operator_commands() {
     let report = family::check_share("logs of sentinel operations", SEEDS, SHARE, |seed, trace| {
         judge(seed, &NAMES[..1], |watch| operations::play_watched(seed, trace, saving_at_once, watch))
     });
-    for kind in ["Failover"] {
-        report.require(kind, 1);
-    }
+    report.require("Failover", 1);
 }
 
 #[test]
@@ -41,7 +39,5 @@ fn conclusions_are_true_with_several_masters() {
     let report = family::check_share("logs of several masters", SEEDS, SHARE, |seed, trace| {
         judge(seed, &NAMES, |watch| several_masters::play(seed, trace, saving_at_once, watch))
     });
-    for kind in ["Failover"] {
-        report.require(kind, 1);
-    }
+    report.require("Failover", 1);
 }
