@@ -19,10 +19,9 @@
 //!   is refused directly after a lost connection. `redis-cli` reconnects and runs the remaining commands.
 //! - A script on standard input stops with exit code 1 at the first command without a reply, and with `-e`
 //!   at the first error reply. `redis-cli` continues with the next line.
-//! - A closed output pipe ends only what would not end by itself (`MONITOR`, a subscription, `-r -1`,
-//!   `--stat`, `--latency`, `--tally` and the prompt), and `--scan`, which does nothing but print.
-//!   `redis-cli` also finishes a script, but SIGPIPE kills it halfway through `-r 100`, `--pipe` or
-//!   `--cluster`.
+//! - A closed output pipe ends `-r`, `--scan`, and what would not end by itself (`MONITOR`, a subscription,
+//!   `--stat`, `--latency`, `--tally` and the prompt). `redis-cli` also finishes a script, but SIGPIPE kills
+//!   it halfway through `--pipe` or `--cluster`.
 //! - If the output cannot be written for another reason, such as a full disk, the exit code is 1.
 //! - `--until TEXT` repeats a command until its output contains the text, even after a lost connection, so
 //!   use it only with commands that are safe to repeat. `redis-cli` has no such option.
@@ -127,7 +126,7 @@ fn run_client(mut args: ClientArgs) -> bool {
     } else if let Some(topic) = help::topic(&command) {
         input_line::print_help(&mut session, &topic)
     } else if !command.is_empty() {
-        session.repeat(&command, session.settings.repeat)
+        session.poll(&command)
     } else if std::io::stdin().is_terminal() {
         interactive::run(&mut session)
     } else {

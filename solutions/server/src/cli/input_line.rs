@@ -66,7 +66,7 @@ pub(super) fn run(session: &mut Session, input: impl BufRead) -> bool {
             }
             Ok(Line::Help(topic)) => print_help(session, &topic),
             Ok(Line::Connect(address)) => session.go_to(address),
-            Ok(Line::Command { args, times }) => session.repeat(&args, Some(times.into())),
+            Ok(Line::Command { args, times }) => session.repeat(&args, times),
             Err(error) => {
                 errln!("Error: cannot read standard input: {}", reason(&error));
                 false

@@ -165,7 +165,7 @@ fn execute_line(session: &mut Session, editor: &mut Prompt, line: &str) -> bool 
 
 fn run_timed(session: &mut Session, command: &[Vec<u8>], times: u32) {
     let start = instant();
-    if !session.repeat(command, Some(times.into())) {
+    if !session.repeat(command, times) {
         return;
     }
     let elapsed = start.elapsed();

@@ -1,7 +1,7 @@
 //! Standard output and standard error, whose reader may exit first, as in `ha-cli < script | head`.
 //!
 //! A write that fails ends nothing here, because a half-run script or a half-migrated slot is worse than a
-//! lost line. Only a mode that would otherwise run forever checks whether it still has a reader.
+//! lost line. Only `-r`, `--scan` and the endless modes check whether they still have a reader.
 
 use std::fmt::Arguments;
 use std::io::{self, ErrorKind, Write};
@@ -34,10 +34,15 @@ pub(super) fn is_open() -> bool {
     FAILURE.get().is_none()
 }
 
+/// Whether the reader of standard output has closed its pipe.
+pub(super) fn has_lost_reader() -> bool {
+    FAILURE.get() == Some(&ErrorKind::BrokenPipe)
+}
+
 /// Whether output was lost, for example on a full disk. A reader that closes its pipe wants no more output,
 /// so that is not a failure.
 pub(super) fn has_failed() -> bool {
-    FAILURE.get().is_some_and(|kind| *kind != ErrorKind::BrokenPipe)
+    !is_open() && !has_lost_reader()
 }
 
 /// Prints to standard error, without a line break.

@@ -133,15 +133,38 @@ impl Session {
         connection.is_ready.then_some(connection.client)
     }
 
-    /// Repeats a command at the interval of `-i`, until it fails or is interrupted. Without a limit,
-    /// it also ends when nobody reads the replies.
-    pub(super) fn repeat(&mut self, command: &[Vec<u8>], times: Option<u64>) -> bool {
+    /// Runs the command of the command line as often as `-r` says, or until nobody reads the replies. So
+    /// `-r 60 -i 1 INFO | grep -q …` ends soon after the match.
+    pub(super) fn poll(&mut self, command: &[Vec<u8>]) -> bool {
+        let times = self.settings.repeat;
+        // After another output error, such as a full disk, only an endless repetition has to be ended.
+        self.repeat_unless(command, times, || {
+            output::has_lost_reader() || (times.is_none() && !output::is_open())
+        })
+    }
+
+    /// Runs a line such as `3 INCR n`. It is part of a script, so it needs no reader.
+    pub(super) fn repeat(&mut self, command: &[Vec<u8>], times: u32) -> bool {
+        self.repeat_unless(command, Some(times.into()), || false)
+    }
+
+    /// Repeats a command at the interval of `-i`. Returns false if it fails, is interrupted, or is cut short
+    /// by `must_stop`.
+    fn repeat_unless(
+        &mut self,
+        command: &[Vec<u8>],
+        times: Option<u64>,
+        must_stop: impl Fn() -> bool,
+    ) -> bool {
         let mut done = 0;
         while times.is_none_or(|times| done < times) {
             if done > 0 {
+                if must_stop() {
+                    return false;
+                }
                 pause(seconds(self.settings.interval));
             }
-            if !self.run(command) || self.interrupted || (times.is_none() && !output::is_open()) {
+            if !self.run(command) || self.interrupted {
                 return false;
             }
             done += 1;

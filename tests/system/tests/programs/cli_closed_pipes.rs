@@ -47,7 +47,6 @@ fn a_closed_pipe_does_not_change_the_result_of_a_mode_that_ends_by_itself() {
     let server = Server::start(Kind::Ours, &["--maxmemory-policy", "allkeys-lfu"]);
     let nobody = free_port();
     for (args, input, code, increments) in [
-        ("-r 3 INCR n", "", 0, "3"),
         ("-a unneeded INCR n", "", 0, "1"),
         ("", "UNSUBSCRIBE a b\nINCR n\nhelp get\n\"\nINCR n\n", 0, "2"),
         ("-e", "UNSUBSCRIBE a b\nINCR n\nNOSUCH\nINCR n\n", 1, "1"),
@@ -67,6 +66,20 @@ fn a_closed_pipe_does_not_change_the_result_of_a_mode_that_ends_by_itself() {
             let result = count(&ha_cli(), &server, args, input, stdout);
             assert_eq!(result, (Some(code), increments.into()), "{args} < {input:?}");
         }
+    }
+}
+
+/// Otherwise `-r 60 -i 1 INFO | grep -q …` would always take a minute.
+#[test]
+fn a_repetition_ends_with_its_pipe_as_in_redis_cli() {
+    let Some(real) = redis_tool_or_skip("redis-cli") else { return };
+    let server = Server::start(Kind::Ours, &[]);
+    for program in [&real, &ha_cli()] {
+        assert_eq!(count(program, &server, "-r 3 INCR n", "", Stdio::null()), (Some(0), "3".into()));
+
+        let (code, increments) = count(program, &server, "-r 3 -i 0.01 INCR n", "", closed_pipe());
+        assert_eq!(increments, "1", "{program:?}");
+        assert_ne!(code, Some(0), "{program:?}");
     }
 }
 
@@ -105,7 +118,8 @@ fn reconnecting_ends_with_the_pipe_of_its_messages() {
 #[test]
 fn a_full_disk_stops_no_command_but_is_a_failure() {
     let server = Server::start(Kind::Ours, &[]);
-    for (args, input, increments) in [("", "INCR n\nINCR n\n", "2"), ("--scan", "", "0"), ("--stat", "", "0")]
+    for (args, input, increments) in
+        [("", "INCR n\nINCR n\n", "2"), ("-r 2 INCR n", "", "2"), ("--scan", "", "0"), ("--stat", "", "0")]
     {
         let full_disk = std::fs::File::create("/dev/full").unwrap().into();
         assert_eq!(count(&ha_cli(), &server, args, input, full_disk), (Some(1), increments.into()), "{args}");
