@@ -89,6 +89,22 @@ pub(crate) fn each_kind(scenario: impl Fn(Kind, &Path) + Sync) {
     together(both(), |kind| scenario(*kind, &real));
 }
 
+/// An attempt that cannot reach the bus leaves nodes that have slots and epochs, but know no other node.
+#[test]
+fn create_can_be_repeated_after_the_nodes_have_failed_to_meet() {
+    together(both(), |kind| {
+        let nodes = Cluster::apart(&[*kind; 3], &[]);
+        // The first node has the slots that it will get again, and the others have each other's.
+        for (index, range) in ["0 5460", "10923 16383", "5461 10922"].into_iter().enumerate() {
+            nodes.servers[index].ok(&format!("CLUSTER ADDSLOTSRANGE {range}"));
+            nodes.servers[index].ok(&format!("CLUSTER SET-CONFIG-EPOCH {}", index + 1));
+        }
+
+        succeed(&format!("create {}", nodes.addresses()));
+        assert_eq!(slots(&nodes), [5461, 5462, 5461], "{kind:?}");
+    });
+}
+
 #[test]
 fn cluster_management_commands_lose_no_keys() {
     each_kind(|kind, real| {

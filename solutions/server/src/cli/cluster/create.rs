@@ -38,6 +38,7 @@ pub(super) fn create(links: &mut Links, nodes: &[Endpoint], replicas: usize, yes
         bail!("Nothing has been changed.");
     }
     links.disconnect();
+    release_slots(links, nodes)?;
     assign_slots(links, nodes, &layout)?;
     console::step("Nodes configuration updated");
     console::step("Assign a different config epoch to each node");
@@ -112,6 +113,18 @@ fn show(nodes: &[Endpoint], ids: &[NodeId], layout: &Layout, replicas: usize) {
             outln!("S: {} {node}\n   replicates {}", ids[index], ids[*master]);
         }
     }
+}
+
+/// Takes away the slots that an earlier attempt has left, so that `create` can be repeated. Nothing is lost,
+/// because these nodes have no keys and know no other node.
+fn release_slots(links: &mut Links, nodes: &[Endpoint]) -> Result<()> {
+    for node in nodes {
+        if !View::load_own(links, node)?.slots.is_empty() {
+            console::step(format!("Releasing the slots that {node} already has"));
+            links.must(node, "CLUSTER FLUSHSLOTS")?;
+        }
+    }
+    Ok(())
 }
 
 fn assign_slots(links: &mut Links, nodes: &[Endpoint], layout: &Layout) -> Result<()> {

@@ -15,6 +15,8 @@
 //! - On Valkey, `fix` refuses to begin if a slot is split over several masters and has no single owner.
 //! - `--cluster-search-multiple-owners` also notices stranded keys that Redis 8.8 leaves out of
 //!   `CLUSTER COUNTKEYSINSLOT`.
+//! - `create` first releases the slots of an earlier attempt whose nodes never met, so a second attempt may
+//!   have another layout. `redis-cli` leaves those slots where they are.
 //! - A node ID may be shortened to a unique prefix, except for `del-node`.
 //! - `add-node` replies `No such master ID` to a replica's ID. `redis-cli` goes on, and fails later.
 //! - After an unknown node ID, `reshard` asks again. `redis-cli` exits.
