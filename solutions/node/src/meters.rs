@@ -28,6 +28,11 @@ pub trait Meters {
         true
     }
 
+    /// The size in bytes of the file at this path, for the progress of a load.
+    fn file_size(&self, _path: &str) -> u64 {
+        0
+    }
+
     /// Fills `bytes` with cryptographically secure random data. Returns false if there is no source.
     fn fill_with_secrets(&self, _bytes: &mut [u8]) -> bool {
         false

@@ -106,6 +106,10 @@ impl Meters for ProcessMeters {
         may_run(path)
     }
 
+    fn file_size(&self, path: &str) -> u64 {
+        std::fs::metadata(path).map_or(0, |metadata| metadata.len())
+    }
+
     fn fill_with_secrets(&self, bytes: &mut [u8]) -> bool {
         getrandom::fill(bytes).is_ok()
     }

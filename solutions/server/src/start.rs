@@ -74,7 +74,9 @@ pub fn main(args: &[String]) -> ExitCode {
 
 /// Starts the server, and serves until it exits.
 fn run(mut config: Config, args: &[String], log: &Log) -> ExitCode {
-    let (mode, mark) = (config.mode().word(), config.mode().log_mark());
+    let is_replica = config.mode() == Mode::Standalone && config.replicaof.is_some();
+    let mark = if is_replica { 'S' } else { config.mode().log_mark() };
+    let mode = config.mode().word();
     if config.mode() == Mode::Sentinel
         && let Err(why) = files::check_sentinel_file(&config.file)
     {

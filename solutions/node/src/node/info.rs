@@ -139,6 +139,7 @@ impl Node {
                 &self.config,
                 self.reports_sync_load(),
                 self.is_async_loading(),
+                |path| self.resource_usage.meters.file_size(path),
             ),
             "stats" => self.info_stats(),
             "replication" => self.replication.info(self.now, &self.config),

@@ -156,6 +156,9 @@ impl Node {
         }
         let mut node = Node::build(config, seed, now);
         if !node.begin_cluster_load() {
+            if let Some(master) = node.config.replicaof.clone() {
+                node.in_replication(|context| context.load_as_replica(master));
+            }
             node.in_persistence(|context| context.begin_load());
         }
         node
@@ -208,7 +211,8 @@ impl Node {
             rng,
             config,
         };
-        node.log(LogLevel::Notice, "Server initialized");
+        let as_replica = node.config.mode() == Mode::Standalone && node.config.replicaof.is_some();
+        node.log_as(as_replica, LogLevel::Notice, "Server initialized".into());
         node
     }
 

@@ -3,6 +3,7 @@
 use core_types::Millis;
 
 use super::Persistence;
+use super::loading::Loading;
 use super::snapshot_job::Purpose;
 use crate::config::Config;
 
@@ -15,6 +16,7 @@ impl Persistence {
         config: &Config,
         is_sync_load: bool,
         is_async: bool,
+        file_size: impl Fn(&str) -> u64,
     ) -> Vec<(String, String)> {
         let aof = &self.aof;
         let mut list = Vec::new();
@@ -42,7 +44,8 @@ impl Persistence {
         add("rdb_current_bgsave_time_sec", seconds(since.filter(|_| saving)));
         add("rdb_saves", self.saves.to_string());
         add("rdb_last_load_keys_expired", self.last_load.1.to_string());
-        add("rdb_last_load_keys_loaded", self.last_load.0.to_string());
+        let keys_so_far = self.loading.as_ref().and_then(|loading| loading.keys_so_far());
+        add("rdb_last_load_keys_loaded", keys_so_far.unwrap_or(self.last_load.0).to_string());
         // Redis lacks these two. They tell a sentinel whether a restart has lost, or would lose, all data.
         add("rdb_save_points", config.save.len().to_string());
         add("started_empty", flag(self.started_empty));
@@ -55,16 +58,37 @@ impl Persistence {
         add("aof_last_bgrewrite_status", status(aof.failures > 0));
         add("aof_rewrites_consecutive_failures", aof.failures.to_string());
         add("aof_last_write_status", status(aof.failure.is_some()));
-        if aof.on {
+        if aof.on || (config.appendonly && self.is_loading()) {
             add("aof_current_size", aof.size().to_string());
             add("aof_base_size", aof.size_at_rewrite.to_string());
             add("aof_pending_rewrite", flag(aof.rewrite_scheduled));
             add("aof_buffer_length", aof.buffer.len().to_string());
         }
         if let Some(loading) = &self.loading {
-            add("loading_start_time", loading.begun.as_secs().to_string());
-            add("loading_loaded_bytes", loading.bytes.to_string());
+            let total = loading.paths(config).iter().map(|path| file_size(path)).sum();
+            progress(loading, total, now, &mut add);
         }
         list
     }
+}
+
+/// The fields about a load of `total` bytes.
+fn progress(loading: &Loading, total: u64, now: Millis, add: &mut impl FnMut(&str, String)) {
+    // The total is 0 if the driver cannot tell the size of a file.
+    let loaded = loading.bytes;
+    let total = total.max(loaded);
+    let percent = loaded as f64 * 100.0 / total.max(1) as f64;
+
+    // As in Redis, the estimate is 1 during the first second.
+    let eta = match now.since(loading.begun).as_secs() {
+        0 => 1,
+        elapsed => elapsed.saturating_mul(total - loaded) / (loaded + 1),
+    };
+
+    add("loading_start_time", loading.begun.as_secs().to_string());
+    add("loading_total_bytes", total.to_string());
+    add("loading_rdb_used_mem", "0".into());
+    add("loading_loaded_bytes", loaded.to_string());
+    add("loading_loaded_perc", format!("{percent:.2}"));
+    add("loading_eta_seconds", eta.to_string());
 }

@@ -22,6 +22,7 @@ use super::aof_replay::Commands;
 use super::error::LoadError;
 use super::machine::{Context, Output};
 use super::reload::Reload;
+use crate::config::Config;
 use crate::effect::{ConnId, Effect, FileEffect, FileEvent, FileId};
 use crate::layers::sharding::key_slot;
 
@@ -97,6 +98,20 @@ impl Loading {
             Stage::Rdb(loader) => Some(loader),
             _ => None,
         }
+    }
+
+    /// The paths of all data files of this load.
+    pub(super) fn paths(&self, config: &Config) -> Vec<String> {
+        if !self.aof || self.old_style {
+            return vec![self.name.clone()];
+        }
+        let parts = self.manifest.base.iter().chain(&self.manifest.increments);
+        parts.map(|part| format!("{}/{}", config.appenddirname, part.name)).collect()
+    }
+
+    /// The number of keys read so far, if a snapshot is being read.
+    pub(super) fn keys_so_far(&self) -> Option<u64> {
+        if let Stage::Rdb(loader) = &self.stage { Some(loader.keys_loaded()) } else { None }
     }
 
     pub(super) fn is_last_part(&self) -> bool {

@@ -23,7 +23,8 @@ impl Replication {
     fn link_deadline(&self, config: &Config) -> Option<Millis> {
         let upstream = self.upstream.as_ref()?;
         let keepalive = upstream.keepalive.as_ref().map(|keepalive| keepalive.next_deadline(&timers(config)));
-        upstream.link.next_deadline().filter(|_| !upstream.halted).into_iter().chain(keepalive).min()
+        let stays_down = upstream.halted || upstream.awaits_load;
+        upstream.link.next_deadline().filter(|_| !stays_down).into_iter().chain(keepalive).min()
     }
 
     /// The replicas, for [`master_beat`]. Returns `None` if there are none, because then no heartbeat is due.

@@ -100,8 +100,19 @@ impl Context<'_> {
         }
     }
 
+    /// Takes the role of a replica while the files load, but does not connect until `start_as_replica`. If
+    /// the node reported `role:master` meanwhile, a sentinel would reconfigure it.
+    pub(crate) fn load_as_replica(&mut self, master: Endpoint) {
+        self.become_replica(master, true);
+        if let Some(upstream) = &mut self.replication.upstream {
+            upstream.awaits_load = true;
+        }
+    }
+
     /// Starts as a replica of the master in the configuration.
     pub fn start_as_replica(&mut self, master: Endpoint) {
+        // Start again from the position in the loaded files, which `load_as_replica` could not know.
+        self.replication.upstream.take_if(|upstream| upstream.awaits_load);
         self.become_replica(master, true);
         self.drive_link(LinkInput::Tick);
     }

@@ -22,6 +22,8 @@ pub(super) struct Upstream {
     pub(super) in_doubt: bool,
     /// The master's data cannot be applied, so the link stays down until an operator restarts it.
     pub(super) halted: bool,
+    /// The node is still loading its files, which decide what it asks the master for. The link stays down.
+    pub(super) awaits_load: bool,
     /// Some of the master's data are missing, until the next full resynchronisation.
     pub(super) incomplete: bool,
     /// The offset of the last received byte at the time the link broke.
@@ -69,6 +71,7 @@ impl Upstream {
             synced: false,
             in_doubt: false,
             halted: false,
+            awaits_load: false,
             incomplete: false,
             arrived: offset,
             incoming: None,

@@ -17,8 +17,8 @@
 //!   `module_fork_*`, `used_memory_lua*`, `used_memory_vm_*`, `used_memory_scripts*`,
 //!   `used_memory_functions`, `number_of_cached_scripts` and `number_of_functions`. So are those of forks:
 //!   `*_cow_*`, `latest_fork_usec` and `used_cpu_*_children`. `total_forks` counts snapshots.
-//! - `lazyfreed_objects`, `slave_expires_tracked_keys` and `dump_payload_sanitizations` are not counted, and
-//!   are always 0.
+//! - `lazyfreed_objects`, `slave_expires_tracked_keys`, `dump_payload_sanitizations` and
+//!   `loading_rdb_used_mem` are not counted, and are always 0.
 //! - `redis_version` is the version that we are compatible with, and `redis_git_*` and `redis_build_id` are
 //!   zeros. `mem_allocator` is always `mimalloc`, although only a release build uses that allocator.
 //! - `hz` and `configured_hz` repeat the directive `hz`, which has no effect here.
@@ -28,7 +28,7 @@ use std::collections::BTreeSet;
 use system::{Kind, Server, both, has_redis, wait};
 
 /// The missing fields that the module documentation lists.
-const MISSING: [&str; 16] = [
+pub(crate) const MISSING: [&str; 16] = [
     "allocator_",
     "rss_overhead_",
     "gcc_version",

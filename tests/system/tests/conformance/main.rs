@@ -31,6 +31,7 @@ mod eviction;
 mod generated;
 mod info_fields;
 mod limits;
+mod loading;
 mod transcripts;
 
 use std::collections::BTreeMap;
