@@ -31,7 +31,8 @@ pub(crate) fn open_all(config: &Config, log: &Log) -> Option<Opened> {
         path => match listen_at(path, config) {
             Ok(listener) => Some((listener, path.to_owned())),
             Err(error) => {
-                warn(&format!("Failed opening Unix socket: {}{}", error.step, reason(&error.source)));
+                let (why, path) = (reason(&error.source), crate::files::full_path(path));
+                warn(&format!("Failed opening Unix socket: {}{why} (file {path})", error.step));
                 return None;
             }
         },

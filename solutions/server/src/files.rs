@@ -37,12 +37,23 @@ fn is_called_sentinel() -> bool {
 }
 
 fn read(source: Source<'_>) -> Result<Vec<u8>, String> {
-    let read = match source {
-        Source::File(path) if path.contains(['*', '?', '[']) => read_matching(path),
-        Source::File(path) => read_config(Path::new(path)),
-        Source::Stdin => read_limited(io::stdin().lock(), Vec::new()),
+    let Source::File(path) = source else {
+        return read_limited(io::stdin().lock(), Vec::new()).map_err(|error| reason(&error));
     };
-    read.map_err(|error| reason(&error))
+    let is_pattern = path.contains(['*', '?', '[']);
+    let read = if is_pattern { read_matching(path) } else { read_config(Path::new(path)) };
+
+    // The caller's message quotes the path as it was given.
+    read.map_err(|error| match Path::new(path).is_absolute() {
+        true => reason(&error),
+        false => format!("{} (file {})", reason(&error), full_path(path)),
+    })
+}
+
+/// The absolute path, for an error message. A relative one would not tell an operator which folder is meant.
+pub(crate) fn full_path(path: impl AsRef<Path>) -> String {
+    let path = path.as_ref();
+    std::path::absolute(path).as_deref().unwrap_or(path).display().to_string()
 }
 
 /// Reads a configuration file of at most [`MAX_CONFIG_SIZE`] bytes.
@@ -88,8 +99,9 @@ pub(crate) fn check_programs(config: &Config) -> Result<()> {
             let location =
                 number.map(|index| format!("Reading the configuration file, at line {}\n", index + 1));
             bail!(
-                "{}>>> '{line}'\n{which} script seems non existing or non executable.",
-                location.unwrap_or_default()
+                "{}>>> '{line}'\n{which} script seems non existing or non executable. (file {})",
+                location.unwrap_or_default(),
+                full_path(path)
             );
         }
     }
@@ -102,7 +114,10 @@ pub(crate) fn check_log(config: &Config) -> Result<()> {
         return Ok(());
     }
     let opened = OpenOptions::new().create(true).append(true).open(&config.logfile);
-    opened.map(drop).map_err(os_error).context(format!("Can't open the log file '{}'", config.logfile))
+    opened
+        .map(drop)
+        .map_err(os_error)
+        .context(format!("Can't open the log file '{}'", full_path(&config.logfile)))
 }
 
 /// Checks that a sentinel can write its configuration file, where it stores its state.
@@ -118,7 +133,7 @@ pub(crate) fn lock_cluster_file(config: &Config) -> Result<Option<File>> {
     if !config.cluster_enabled {
         return Ok(None);
     }
-    let name = &config.cluster_config_file;
+    let name = full_path(&config.cluster_config_file);
     let path = format!("{name}.lock");
     let cannot = |error| os_error(error).context(format!("Can't lock the cluster config file {name}"));
     // Windows cannot lock a file that is open only for appending.
@@ -137,7 +152,7 @@ pub(crate) fn lock_cluster_file(config: &Config) -> Result<Option<File>> {
 pub(crate) fn enter_dir(config: &mut Config) -> Result<()> {
     if !config.dir.is_empty() {
         let entered = std::env::set_current_dir(&config.dir);
-        entered.map_err(os_error).with_context(|| format!("Can't chdir to '{}'", config.dir))?;
+        entered.map_err(os_error).with_context(|| format!("Can't chdir to '{}'", full_path(&config.dir)))?;
     }
     if let Ok(here) = std::env::current_dir() {
         config.dir = here.to_string_lossy().into_owned();
@@ -151,15 +166,15 @@ pub(crate) fn names_in(dir: &str) -> Vec<String> {
     entries.filter_map(|entry| entry.file_name().into_string().ok()).collect()
 }
 
-/// Writes the PID file, if one is configured, and returns its absolute path. As in Redis, a failure is not
-/// fatal.
-pub(crate) fn write_pid_file(config: &Config) -> Option<PathBuf> {
+/// Writes the PID file, if one is configured, and returns its absolute path.
+pub(crate) fn write_pid_file(config: &Config) -> Result<Option<PathBuf>> {
     if config.pidfile.is_empty() {
-        return None;
+        return Ok(None);
     }
-    let path = std::path::absolute(&config.pidfile).ok()?;
-    std::fs::write(&path, format!("{}\n", std::process::id())).ok()?;
-    Some(path)
+    let path = full_path(&config.pidfile);
+    let written = std::fs::write(&path, format!("{}\n", std::process::id()));
+    written.map_err(|error| anyhow!("Failed to write PID file: {} (file {path})", reason(&error)))?;
+    Ok(Some(path.into()))
 }
 
 /// The absolute path of the Unix socket, if there is one.

@@ -48,8 +48,9 @@ pub fn main() -> ExitCode {
 fn run(options: &Options) -> Result<()> {
     let path = options.config.display();
     let bytes = files::read_config(&options.config);
-    let bytes = bytes.map_err(os_error).with_context(|| format!("cannot read {path}"))?;
-    let text = String::from_utf8(bytes).map_err(|_| anyhow!("cannot read {path}: it is not UTF-8 text"))?;
+    let cannot_read = || format!("cannot read {}", files::full_path(&options.config));
+    let bytes = bytes.map_err(os_error).with_context(cannot_read)?;
+    let text = String::from_utf8(bytes).map_err(|_| anyhow!("{}: it is not UTF-8 text", cannot_read()))?;
     let config = Config::parse(&text).map_err(|error| anyhow!("{path}: {error}"))?;
     if options.test_conf {
         println!("{path}: the file is valid, pools: {}", config.pools.len());

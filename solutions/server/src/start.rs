@@ -115,7 +115,13 @@ fn run(mut config: Config, args: &[String], log: &Log) -> ExitCode {
     } else {
         log.line(mark, LogLevel::Notice, &format!("Running mode={mode}, port={}.", config.port));
     }
-    let files = [files::write_pid_file(&config), files::socket_path(&config)];
+    // As in Redis, the server also runs without its PID file.
+    let pid_file = files::write_pid_file(&config).unwrap_or_else(|why| {
+        log.line(mark, LogLevel::Warning, &why.to_string());
+        log.forget_warnings();
+        None
+    });
+    let files = [pid_file, files::socket_path(&config)];
     let remove_files = move || files.iter().flatten().for_each(|path| drop(std::fs::remove_file(path)));
     unwritten::end_process_on_panic(remove_files.clone());
     // If the configuration came from standard input, that input is already at EOF.

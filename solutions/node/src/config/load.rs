@@ -314,14 +314,22 @@ impl Loader<'_> {
                 "define users either in the file of users or in the configuration file, but not in both";
             return Err(LoadError::Users(why.into()));
         }
-        let text = (self.read)(Source::File(&join(dir, aclfile)));
-        let text = text.map_err(|why| {
-            LoadError::Users(format!("Error loading ACLs, opening file '{aclfile}': {why}"))
-        })?;
-        crate::acl::read_users(aclfile, &text, *acl_opens_channels)
+        let path = join(dir, aclfile);
+        let text = (self.read)(Source::File(&path));
+        let text = text
+            .map_err(|why| LoadError::Users(format!("Error loading ACLs, opening file '{path}': {why}")))?;
+        crate::acl::read_users(&path, &text, *acl_opens_channels)
             .map_err(|error| LoadError::Users(error.to_string()))?;
         *users_file = Some(text);
         Ok(())
+    }
+}
+
+impl Config {
+    /// Appends the full path of a file to a log line about it. A relative name alone does not tell an
+    /// operator which folder to repair. The path comes last, because tools match the start of Redis's lines.
+    pub(crate) fn with_path(&self, name: &str, line: impl AsRef<str>) -> String {
+        format!("{} (file {})", line.as_ref(), join(&self.dir, name))
     }
 }
 

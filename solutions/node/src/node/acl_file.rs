@@ -1,6 +1,6 @@
 //! `ACL LOAD` and `ACL SAVE`: reading and writing the ACL file (`aclfile`).
 
-use core_types::{Args, LogLevel, Reply};
+use core_types::{Args, Reply};
 use keyspace::ErrorReply;
 
 use crate::acl::{DEFAULT, Users, read_users};
@@ -53,24 +53,24 @@ impl Node {
                 let users = read_users(name, read, self.config.acl_opens_channels);
                 self.users_loaded(users.map_err(|wrong| format!("ERR {wrong}").into()));
             }
-            (FileEvent::Missing, Some(_)) => {
-                let why = format!("ERR Error loading ACLs, opening file '{name}': No such file or directory");
-                self.users_loaded(Err(why.into()));
-            }
-            (FileEvent::Failed(why), Some(_)) => {
-                let why = format!("ERR Error loading ACLs, opening file '{name}': {why}");
-                self.users_loaded(Err(why.into()));
-            }
+            (FileEvent::Missing, Some(_)) => self.acl_file_unreadable("No such file or directory"),
+            (FileEvent::Failed(why), Some(_)) => self.acl_file_unreadable(why),
             (FileEvent::Committed, None) => self.acl_file_ended(Ok(())),
             (FileEvent::Failed(why), None) => {
-                let why = format!("Writing ACL file for ACL SAVE: {why}");
-                self.log(LogLevel::Warning, why);
+                self.warn_about(|config| &config.aclfile, format!("Writing ACL file for ACL SAVE: {why}"));
                 self.acl_file_ended(Err("ERR There was an error trying to save the ACLs. Please check the server logs for more information".into(),
                 ));
             }
             _ => {}
         }
         true
+    }
+
+    /// The reply is Redis's, so only the log has the full path.
+    fn acl_file_unreadable(&mut self, why: &str) {
+        let text = format!("Error loading ACLs, opening file '{}': {why}", self.config.aclfile);
+        self.warn_about(|config| &config.aclfile, &text);
+        self.acl_file_ended(Err(format!("ERR {text}").into()));
     }
 
     /// Installs the loaded users, and disconnects all clients of users other than `default`.

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use bytes::Bytes;
 use core_types::Millis;
 
+use crate::config::Config;
 use crate::effect::{Effect, FileEffect, FileEvent, FileId, FileIds};
 use crate::node::{Node, acl_file, commands};
 
@@ -45,6 +46,11 @@ impl Node {
 
     pub(super) fn file(&mut self, effect: FileEffect) {
         self.ask(Effect::File(effect));
+    }
+
+    /// Logs a warning that ends with the full path of the file that `name` takes from the configuration.
+    pub(super) fn warn_about(&mut self, name: fn(&Config) -> &str, text: impl AsRef<str>) {
+        self.warn(self.config.with_path(name(&self.config), text));
     }
 
     /// Replaces a small file atomically, by writing a temporary file and renaming it.

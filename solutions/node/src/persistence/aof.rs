@@ -89,6 +89,7 @@ pub(crate) struct Aof {
 
 pub(super) struct Closing {
     pub(super) file: FileId,
+    pub(super) increment: Option<Part>,
     /// The AOF position at which this increment ends.
     pub(super) end: u64,
     /// This increment's writes that are still in flight.
@@ -281,7 +282,7 @@ impl Context<'_> {
         let bytes = rest.bytes.clone();
         let pieces = aof.in_flight.take().into_iter().chain([rest]).collect();
         aof.syncing = None;
-        aof.closing.push(Closing { file, end: aof.position, pieces });
+        aof.closing.push(Closing { file, increment: aof.increment.clone(), end: aof.position, pieces });
         self.file(FileEffect::Append { file, bytes, sync: false });
         self.file(FileEffect::Commit { file, to: None });
     }

@@ -82,9 +82,9 @@ impl Context<'_> {
         for name in std::mem::take(&mut self.persistence.aof_files) {
             let is_listed = manifest.base.iter().chain(&manifest.history).any(|part| part.name == name);
             if !is_listed && let Some(number) = part_number(&name, &self.config.appendfilename) {
-                self.warn(format!(
-                    "No AOF manifest lists the file {name}: it is not loaded, and is left as it is"
-                ));
+                let text =
+                    format!("No AOF manifest lists the file {name}: it is not loaded, and is left as it is");
+                self.warn_about(&self.aof_path(&name), text);
                 manifest.last_base = manifest.last_base.max(number.into());
                 manifest.last_increment = manifest.last_increment.max(number.into());
             }

@@ -217,7 +217,10 @@ impl Context<'_> {
         if !self.config.aof_load_truncated {
             return Err(LoadError::Truncated);
         }
-        self.warn(format!("!!! Warning: short read while loading the AOF file {name}!!!"));
+        self.warn_about(
+            &loading.name,
+            format!("!!! Warning: short read while loading the AOF file {name}!!!"),
+        );
         self.warn(format!("!!! Truncating the AOF {name} at offset {} !!!", commands.whole));
         self.warn(format!("AOF {name} loaded anyway because aof-load-truncated is enabled"));
         Ok(())

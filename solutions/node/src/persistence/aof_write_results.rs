@@ -94,8 +94,19 @@ impl Context<'_> {
         }
     }
 
+    /// The path of the manifest or the increment that has this ID.
+    fn path_of(&self, file: FileId) -> String {
+        let aof = &self.persistence.aof;
+        let closing = aof.closing.iter().find(|closing| closing.file == file);
+        let increment = closing.map_or(&aof.increment, |closing| &closing.increment);
+        match increment {
+            Some(part) if aof.writing != Some(file) => self.aof_path(&part.name),
+            _ => self.manifest_path(),
+        }
+    }
+
     fn aof_failed(&mut self, file: FileId, why: String) {
-        self.warn(format!("Error writing to the AOF file: {why}"));
+        self.warn_about(&self.path_of(file), format!("Error writing to the AOF file: {why}"));
         if self.persistence.loading.as_ref().is_some_and(|loading| loading.is_opening()) {
             // At startup an operator must decide what to do, as with an unreadable file.
             return self.ask(Effect::Exit { code: 1 });

@@ -191,7 +191,7 @@ impl Context<'_> {
             Ok(true) => self.persistence.loading = Some(loading),
             Ok(false) => self.loaded(loading),
             Err(error) => {
-                self.warn(error.message(&loading.name));
+                self.warn_about(&loading.name, error.message(&loading.name));
                 // Keep the state, so that clients do not see a partial data set before the process exits.
                 loading.failed = true;
                 self.persistence.loading = Some(loading);

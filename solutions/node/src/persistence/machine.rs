@@ -106,4 +106,9 @@ impl Context<'_> {
     pub(super) fn warn(&mut self, text: impl Into<String>) {
         self.emit(Output::Log(LogLevel::Warning, text.into()));
     }
+
+    /// Logs a warning that ends with the full path of the file `name`.
+    pub(super) fn warn_about(&mut self, name: &str, text: impl AsRef<str>) {
+        self.warn(self.config.with_path(name, text));
+    }
 }

@@ -39,8 +39,9 @@ impl Context<'_> {
     }
 
     /// Redis's line names the C function that has failed. For a full disk, that is `rdbSaveRio`.
-    pub(super) fn log_save_error(&mut self, why: &str) {
-        self.warn(format!("Write error saving DB on disk(rdbSaveRio): {why}"));
+    pub(super) fn log_save_error(&mut self, purpose: Purpose, why: &str) {
+        let name = self.snapshot_path(purpose);
+        self.warn_about(&name, format!("Write error saving DB on disk(rdbSaveRio): {why}"));
     }
 
     /// Handles the success or failure of a save.
@@ -115,7 +116,7 @@ impl Context<'_> {
             FileEvent::Failed(why) => {
                 self.persistence.last_try = self.now;
                 self.persistence.last_failed = true;
-                self.log_save_error(why);
+                self.log_save_error(Purpose::Save, why);
             }
             _ => return true,
         }

@@ -10,6 +10,7 @@ use keyspace::rdb;
 
 use super::loading::Loading;
 use super::machine::{Context, Output};
+use super::snapshot_job::Purpose;
 use crate::effect::{ConnId, FileEvent, FileId};
 
 pub(super) struct Reload {
@@ -63,7 +64,7 @@ impl Context<'_> {
             }
             FileEvent::Failed(why) => {
                 (reload.saving, reload.broken) = (None, Some("ERR"));
-                self.log_save_error(why);
+                self.log_save_error(Purpose::Save, why);
             }
             _ => {}
         }
@@ -86,7 +87,7 @@ impl Context<'_> {
             FileEvent::Written(_) | FileEvent::Synced | FileEvent::Committed => None,
         };
         if let Some(why) = error {
-            self.warn(format!("DEBUG RELOAD: {why}"));
+            self.warn_about(&loading.name, format!("DEBUG RELOAD: {why}"));
             reload.broken = Some(NOT_LOADED);
         }
         if !ends {

@@ -92,10 +92,11 @@ impl Context<'_> {
                 self.emit(Output::SyncFileDone);
             }
             FileEvent::Failed(why) => {
-                self.warn(format!(
+                let text = format!(
                     "Write error or short write writing to the DB dump file needed for MASTER <-> REPLICA \
                      synchronization: {why}"
-                ));
+                );
+                self.warn_about(&self.config.dbfilename, text);
                 self.discard_replica_rdb();
                 self.persistence.replica_rdb = Some(ReplicaRdb::Failed);
                 if is_committing {

@@ -229,15 +229,19 @@ impl Context<'_> {
                 let (file, purpose) = (*file, *purpose);
                 self.file(FileEffect::Append { file, bytes, sync: false });
                 if done {
-                    let to = match purpose {
-                        Purpose::Save => self.config.dbfilename.clone(),
-                        Purpose::Base => self.new_base_path(),
-                    };
-                    self.file(FileEffect::Commit { file, to: Some(to) });
+                    self.file(FileEffect::Commit { file, to: Some(self.snapshot_path(purpose)) });
                 }
             }
         }
         self.persistence.job = Some(job);
+    }
+
+    /// The path that a snapshot gets once it is complete.
+    pub(super) fn snapshot_path(&self, purpose: Purpose) -> String {
+        match purpose {
+            Purpose::Save => self.config.dbfilename.clone(),
+            Purpose::Base => self.new_base_path(),
+        }
     }
 
     pub(super) fn job_event(&mut self, event: FileEvent<'_>) {
@@ -258,7 +262,7 @@ impl Context<'_> {
                 }
             }
             FileEvent::Failed(why) => {
-                self.log_save_error(&why);
+                self.log_save_error(purpose, &why);
                 self.cancel_job();
             }
             FileEvent::Piece(_) | FileEvent::End | FileEvent::Missing | FileEvent::Synced => {}

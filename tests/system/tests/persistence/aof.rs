@@ -145,7 +145,12 @@ fn an_aof_with_an_incomplete_end_is_truncated_or_refused_as_in_redis() {
                     assert_eq!(server.wait_for_exit().code(), Some(1), "{kind:?}");
                     assert_eq!(std::fs::read(&path).expect("the file"), bytes, "{kind:?}: left as it is");
                 }
-                lines.extend(warnings(&server.log()[from..]));
+
+                // Our lines are Redis's, except that one of them ends with the file's path.
+                let log = server.log().split_off(from);
+                let ending = format!(" (file {})\n", path.display());
+                assert_eq!(log.matches(&ending).count(), usize::from(kind == Kind::Ours), "{log}");
+                lines.extend(warnings(&log.replace(&ending, "\n")));
             }
             lines
         });

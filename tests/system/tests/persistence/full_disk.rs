@@ -12,7 +12,7 @@ use system::{Server, wait};
 
 /// Creates an ACL file and a configuration file, which must be the first argument. `$6` is the server's
 /// folder.
-const FILES: &str = "touch \"$6/redis.conf\" \"$6/users.acl\"\nset -- \"$6/redis.conf\" \"$@\"";
+pub(crate) const FILES: &str = "touch \"$6/redis.conf\" \"$6/users.acl\"\nset -- \"$6/redis.conf\" \"$@\"";
 
 fn files(dir: &Path) -> BTreeMap<String, Vec<u8>> {
     let entries = std::fs::read_dir(dir).expect("a folder").map(|entry| entry.expect("an entry").path());

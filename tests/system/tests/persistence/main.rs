@@ -4,6 +4,7 @@ mod acl_file;
 mod aof;
 mod crashes;
 mod during_bgsave;
+mod file_errors;
 mod first_command;
 mod full_disk;
 mod snapshots;

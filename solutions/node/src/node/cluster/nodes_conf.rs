@@ -184,7 +184,7 @@ impl Node {
     }
 
     fn exit_with_error(&mut self, text: String) {
-        self.warn(text);
+        self.warn_about(|config| &config.cluster_config_file, text);
         self.ask(Effect::Exit { code: 1 });
     }
 
@@ -233,9 +233,10 @@ impl Node {
         if let Some(why) = failure {
             self.cluster_host.nodes_conf.is_block = false;
             if change > self.cluster_host.nodes_conf.on_request {
-                self.log(LogLevel::Verbose, format!("nodes file: {why}"));
-                return self.exit_with_error("Fatal: can't update cluster config file.".into());
+                return self.exit_with_error(format!("Fatal: can't update cluster config file. {why}"));
             }
+            let text = format!("Could not save the cluster config file: {why}");
+            self.warn_about(|config| &config.cluster_config_file, text);
         } else {
             self.cluster_host.nodes_conf.written = self.cluster_host.nodes_conf.written.max(change);
             self.mark_durable(Change(Record::Nodes, self.cluster_host.nodes_conf.written));

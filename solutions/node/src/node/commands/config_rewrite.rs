@@ -154,7 +154,7 @@ impl Node {
         };
         match failure {
             None => self.log(LogLevel::Notice, "CONFIG REWRITE executed with success."),
-            Some(why) => self.log(LogLevel::Warning, format!("CONFIG REWRITE failed: {why}")),
+            Some(why) => self.warn_about(|config| &config.file, format!("CONFIG REWRITE failed: {why}")),
         }
         let outcome = failure.map_or(Ok(()), |why| Err(format!("ERR Rewriting config file: {why}")));
         self.answer_waiting(client, |reply| reply.done(outcome));

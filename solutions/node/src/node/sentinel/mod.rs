@@ -219,8 +219,8 @@ impl Node {
     pub(crate) fn sentinel_saved(&mut self, failure: Option<&str>) {
         match failure {
             None => self.log(LogLevel::Notice, "Sentinel new configuration saved on disk"),
-            Some(why) => self.log(
-                LogLevel::Warning,
+            Some(why) => self.warn_about(
+                |config| &config.file,
                 format!("WARNING: Sentinel was not able to save the new configuration on disk!!!: {why}"),
             ),
         }
