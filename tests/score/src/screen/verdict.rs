@@ -46,6 +46,15 @@ impl Screen<'_> {
             Layout::Compact(lines) => lines,
             Layout::Full => (1..=max_context).rev().find(context_fits).unwrap_or(0),
         };
+
+        // If a reason does not fit even without context, it replaces `Differs`, which only repeats the two
+        // rows above it, and the second empty line.
+        let has_reason = !verdict.why.is_empty() && verdict.cause(exercise).is_none();
+        if layout == Layout::Full && has_reason && !context_fits(&context) {
+            let brief = Verdict { difference: String::new(), ..verdict.clone() };
+            return out.push_str(&without_gap(without_gap(render(&brief, context))));
+        }
+
         let text = render(verdict, context);
         let gap_fits = layout == Layout::Full && fits(&render(measured, context));
         out.push_str(&if gap_fits { text } else { without_gap(text) });
