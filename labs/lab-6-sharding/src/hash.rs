@@ -89,7 +89,7 @@ impl FromStr for Hash {
     }
 }
 
-/// There is no [`Hash`] of that name.
+/// There is no [`enum@Hash`] of that name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct UnknownHash;
 

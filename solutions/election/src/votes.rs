@@ -108,7 +108,7 @@ pub enum Refusal {
     },
 }
 
-/// The text that follows "Failover auth denied to <id>: " in Redis's log.
+/// The text that follows `Failover auth denied to <id>: ` in Redis's log.
 impl fmt::Display for Refusal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

@@ -11,7 +11,7 @@
 //! | file | subject | exercise |
 //! |---|---|---|
 //! | [`ballot`] | one vote per epoch, on disk first | 5.1 |
-//! | [`leader`] | how many votes a leader needs, and which candidate has them | 5.2 |
+//! | [`mod@leader`] | how many votes a leader needs, and which candidate has them | 5.2 |
 //! | [`attempt`] | when to start, abort and retry a failover | 5.3 |
 //! | [`choice`] | which replica becomes the new master | 5.4 |
 //! | [`stages`] | the failover state machine and its timeouts | 5.5 |

@@ -282,7 +282,7 @@ pub struct Entry {
     /// The last millisecond at which the key exists, or [`NEVER`]. An `Option` would cost 8 more bytes per
     /// key.
     expire_at: u64,
-    /// The last access time or the LFU counter: see [`Usage`](crate::Usage).
+    /// The last access time or the LFU counter: see [`Usage`].
     pub(crate) touched: u32,
     /// True if the string was changed in place. As in Redis, `OBJECT ENCODING` reports such a string as
     /// `raw`.

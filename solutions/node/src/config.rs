@@ -18,7 +18,7 @@
 //!   at shutdown, so nodes started in one directory, as in the book, would overwrite each other's `dump.rdb`
 //!   and load it in the next chapter. With a configuration file, the defaults are Redis's.
 //! - Directives for features that do not exist here are validated and shown, but have no effect (see
-//!   [`ignored`]). The startup log lists them. TLS and modules cannot safely be ignored, and get a specific
+//!   `ignored`). The startup log lists them. TLS and modules cannot safely be ignored, and get a specific
 //!   error.
 //! - Values must be UTF-8. Comments and `user` lines may use any encoding.
 //! - Up to 20 invalid lines are reported at once. Include loops are rejected, and `databases` is at most

@@ -12,7 +12,7 @@
 //!
 //! All clients of a pool that use the same protocol (RESP2 or RESP3) share one link to each server, so that
 //! many small commands become a few large writes. Commands are forwarded byte for byte. A server replies in
-//! order, so a queue of [tickets](server) identifies the client for each reply. A [client](client) must get
+//! order, so a queue of tickets identifies the client for each reply. A client must get
 //! its replies in the order of its commands, so an early reply is held until the previous ones arrive.
 //!
 //! # Limits

@@ -3,8 +3,8 @@
 //! It runs one command from its arguments, reads commands from standard input, or shows a prompt with
 //! history, completion and hints. Like `redis-cli`, it formats replies on a terminal and prints them raw into
 //! a pipe. `--pipe` does mass insertion; `--bigkeys`, `--stat` and `--latency` inspect a server (see
-//! [`diagnostics`]); `--tally` detects lost writes (see [`mod@tally`]); and `--cluster` manages a cluster
-//! (see [`cluster`]).
+//! `diagnostics`); `--tally` detects lost writes (see `tally`); and `--cluster` manages a cluster
+//! (see `cluster`).
 //!
 //! # Differences from Redis
 //!

@@ -12,7 +12,7 @@ use node::Meters;
 /// An allocator that counts the requested bytes.
 ///
 /// Each thread keeps a local sum and adds it to the global one when it grows large. Counting is therefore
-/// almost free, and off by at most [`MAX_LOCAL`] for each thread.
+/// almost free, and off by at most `MAX_LOCAL` for each thread.
 #[derive(Debug)]
 pub struct Counting<A>(pub A);
 

@@ -10,7 +10,7 @@
 //!
 //! | file | subject | exercise |
 //! |---|---|---|
-//! | [`modulo`] | choosing a key's server by hash modulo the total weight | 6.1 |
+//! | [`mod@modulo`] | choosing a key's server by hash modulo the total weight | 6.1 |
 //! | [`ring`] | consistent hashing: building the ring, and finding the owner of a hash | 6.2, 6.3 |
 //! | [`hash_slot`] | a key's slot: CRC16 and hash tags | 6.4, 6.5 |
 //! | [`bitmap`] | a set of slots as 2048 bytes, and as ranges | 6.6 |

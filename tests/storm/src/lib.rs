@@ -1,6 +1,6 @@
 //! Judges design tasks in *storms*: simulated runs with random faults.
 //!
-//! A task is a [`World`], which defines the members, their requests, the faults and the promise. [`judge`]
+//! A task is a [`World`], which defines the members, their requests, the faults and the promise. [`judge()`]
 //! runs a design with hundreds of seeds, then in a few [targeted](FIRST_TARGETED) storms, and then in many
 //! small ones whose faults are [aimed](AIMED) at the design's own calls. It awards three stars: *safe* (the
 //! promise is never broken), *live* (the group recovers in time) and *lean* (costs are low). For the first

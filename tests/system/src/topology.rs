@@ -119,7 +119,7 @@ pub fn each_quiet_pair(scenario: impl Fn(Server, Server) + Sync) {
 }
 
 /// Runs a scenario with each server newer than Redis 7.0 that is installed, at the same time; see
-/// [`newer_or_skip`](crate::newer_or_skip).
+/// [`newer_or_skip`].
 ///
 /// # Panics
 /// If a scenario panics. The failing kind is printed.

@@ -1,7 +1,7 @@
 //! The book's mdBook preprocessor. It has few dependencies and contains no node, because `mdbook serve book`
 //! has to build it before the first page.
 //!
-//! [`preprocess`](mod@preprocess) is mdBook's entry point, and [`expand`] dispatches a chapter's directives.
+//! `preprocess` is mdBook's entry point, and [`expand`] dispatches a chapter's directives.
 
 pub mod catalog;
 mod comments;

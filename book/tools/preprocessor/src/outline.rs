@@ -36,7 +36,7 @@ pub struct Page {
     pub shown: Vec<Shown>,
     /// The amount to read outside the optional sections.
     pub core: Amount,
-    /// The amount to read in the optional sections, see [`EXTRAS`].
+    /// The amount to read in the optional sections, see `EXTRAS`.
     pub extras: Amount,
     /// The amount to read in each of `sections`, up to the next heading.
     pub section_amounts: Vec<Amount>,

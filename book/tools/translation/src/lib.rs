@@ -8,7 +8,7 @@
 //! - `markdown` finds the messages of a page, `recordings` those of figures, `experiments` those of the
 //!   promises' experiments, and `scripts` those of the page's scripts. `template` recognises sentences that
 //!   contain values.
-//! - [`build`] writes the pages of all languages, [`update`] updates a `.po` file, and [`check`] checks its
+//! - [`build`] writes the pages of all languages, [`update`] updates a `.po` file, and [`check()`] checks its
 //!   translations.
 
 mod catalog;

@@ -29,6 +29,7 @@ pub(super) struct Login {
     #[arg(long, value_name = "name", global = true)]
     pub(super) user: Option<String>,
     /// Server URI: redis://[[user:]password@]host[:port][/db]
+    #[expect(rustdoc::broken_intra_doc_links, reason = "this is the text of --help")]
     #[arg(short = 'u', value_name = "uri", global = true)]
     pub(super) uri: Option<Uri>,
     /// Don't warn about a password on the command line

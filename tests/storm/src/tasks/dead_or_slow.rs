@@ -92,7 +92,7 @@ impl World for Watchers {
     }
 
     /// The master is paused repeatedly, while two sentinels are partitioned off together or keep crashing.
-    /// Some storms have [`votes_far_apart`] or [`queued_opinions`] instead.
+    /// Some storms have `votes_far_apart` or `queued_opinions` instead.
     fn targeted(rng: &mut Rng) -> Vec<Timed<Nothing>> {
         let mut storm = Vec::new();
         let mut at = Millis(rng.below(2000));

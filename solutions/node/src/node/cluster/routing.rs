@@ -1,5 +1,5 @@
 //! Routing: decides whether a command is served here or redirected. The decision is chapter 8's
-//! [`route`](crate::layers::redirection::route), and this module supplies its inputs.
+//! [`route()`], and this module supplies its inputs.
 
 use core_types::{Args, Endpoint, Millis, NodeId, Reply, Slot, SlotSet};
 use keyspace::{CommandSpec, Flags, Keyspace};

@@ -149,7 +149,7 @@ pub(super) fn line(kind: &Kind) -> Option<String> {
     }
 }
 
-/// Like [`line`], but also for faults, crashes and notes about the whole run.
+/// Like [`line()`], but also for faults, crashes and notes about the whole run.
 pub(super) fn any_line(kind: &Kind) -> Option<String> {
     match kind {
         Kind::Down { host } => Some(format!("{host} crashes")),
