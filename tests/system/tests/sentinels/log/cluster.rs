@@ -69,9 +69,10 @@ fn failed_election(kind: Kind) {
     replica.ok("CLUSTER FAILOVER FORCE");
     replica.wait_for_log("Manual failover timed out");
     assert_eq!(replica.info("role"), "slave");
+    cluster.servers[2..].iter().for_each(|server| server.wait_for_state("fail"));
 
     let (account, epoch) = (account(&cluster), replica.cluster_info("cluster_current_epoch"));
-    assert_eq!(account.title(), "No failover is shown");
+    assert_eq!(account.title(), "Nodes stopped serving, and have not resumed");
     assert_eq!(account.subjects(&format!("asks for votes in epoch {epoch}")), ["node-3"]);
     assert_eq!(account.subjects(&format!("for node-3 in epoch {epoch}")), ["node-2"]);
     account.assert_says("The logged reason: node-3 gives up: the manual failover has timed out.");
