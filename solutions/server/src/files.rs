@@ -42,12 +42,12 @@ fn read(source: Source<'_>) -> Result<Vec<u8>, String> {
     };
     let is_pattern = path.contains(['*', '?', '[']);
     let read = if is_pattern { read_matching(path) } else { read_config(Path::new(path)) };
+    read.map_err(|error| reason(&error) + &note_if_relative(path))
+}
 
-    // The caller's message quotes the path as it was given.
-    read.map_err(|error| match Path::new(path).is_absolute() {
-        true => reason(&error),
-        false => format!("{} (file {})", reason(&error), full_path(path)),
-    })
+/// The full path, to follow a message that quotes `path` as it was given. Empty if that says enough.
+fn note_if_relative(path: &str) -> String {
+    if Path::new(path).is_absolute() { String::new() } else { format!(" (file {})", full_path(path)) }
 }
 
 /// The absolute path, for an error message. A relative one would not tell an operator which folder is meant.
@@ -99,9 +99,9 @@ pub(crate) fn check_programs(config: &Config) -> Result<()> {
             let location =
                 number.map(|index| format!("Reading the configuration file, at line {}\n", index + 1));
             bail!(
-                "{}>>> '{line}'\n{which} script seems non existing or non executable. (file {})",
+                "{}>>> '{line}'\n{which} script seems non existing or non executable.{}",
                 location.unwrap_or_default(),
-                full_path(path)
+                note_if_relative(path)
             );
         }
     }
