@@ -6,7 +6,7 @@
 pub(super) const ROUTINE: &[&str] = &[
     // Every start and shutdown has these.
     "oO0OoO0OoO0Oo", "Redis version=", "Valkey version=", "ha-server version=", "Configuration loaded",
-    "Warning: no config file specified",
+    "Warning: no config file specified", "WARNING: Changing databases number from",
     "WARNING Memory overcommit", "WARNING overcommit_memory", "WARNING you have Transparent Huge Pages",
     "WARNING You have Transparent Huge Pages", "WARNING: The TCP backlog setting", "WARNING: Redis does not require",
     "WARNING Your system is configured to use the", "Failed to test the kernel for a bug", "WARNING supervised by",
