@@ -36,7 +36,7 @@ pub fn favourite(epoch: Epoch, me: RunId, votes: &[(RunId, Epoch)]) -> RunId {
         }
     }
 
-    // Support whoever is ahead, even a rival, because a split vote only delays the failover. For the same
+    // Vote for the front-runner, even a rival, because a split vote only delays the failover. For the same
     // reason, all sentinels break a tie in the same way.
     let ahead = tally.into_iter().max_by_key(|&(candidate, count)| (count, std::cmp::Reverse(candidate)));
     ahead.map_or(me, |(candidate, _)| candidate)

@@ -65,7 +65,7 @@ impl Address {
         (!host.is_empty()).then(|| Address { host: host.into(), port })
     }
 
-    /// Whether this address means the machine of whoever uses it.
+    /// Whether this is a loopback address, which every machine has.
     pub(super) fn is_loopback(&self) -> bool {
         *self.host == *LOOPBACK
     }

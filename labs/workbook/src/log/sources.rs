@@ -139,7 +139,7 @@ impl<'a> Input<'a> {
     }
 
     /// Adds the time that each piece spans. If a clock was corrected between two processes, the second seems
-    /// to begin before the first has ended, like another node. But whoever passes several files has one for
+    /// to begin before the first has ended, like another node. But with several files there is one for
     /// each node, so there it begins where the first has ended.
     fn with_times(&self, pieces: Vec<Piece>) -> Vec<(Piece, Range<i64>)> {
         let mut ends = BTreeMap::new();
