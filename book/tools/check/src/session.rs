@@ -4,6 +4,7 @@ pub(crate) mod compare;
 mod guard;
 mod identity;
 mod ids;
+mod links;
 mod namespaces;
 mod ports;
 mod process;

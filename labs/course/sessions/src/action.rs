@@ -1,6 +1,18 @@
 //! What one line of a block does.
 
+use std::net::Ipv4Addr;
 use std::ops::RangeInclusive;
+
+/// What the network does with the packets between two addresses.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum LinkState {
+    /// It delivers them at once.
+    Up,
+    /// It drops them, and closes no connection.
+    Down,
+    /// It delivers this many kilobytes per second in each direction.
+    Slow(u32),
+}
 
 /// The action of one line.
 #[derive(Clone, Debug)]
@@ -87,6 +99,14 @@ pub enum Action {
         /// The space that is free afterwards, or `None` for `read-only`.
         free_kb: Option<u64>,
     },
+    /// `#link address… ~ address… ~ state`: changes the links from each of the first addresses to each of the
+    /// second, in both directions.
+    Link {
+        /// The pairs of loopback addresses.
+        pairs: Vec<[Ipv4Addr; 2]>,
+        /// What happens to their packets from now on.
+        state: LinkState,
+    },
     /// `#kill port`: kills the server that was started with this port.
     Kill(u16),
     /// `#limit seconds`: the timeout of the following steps.
@@ -172,6 +192,7 @@ impl Action {
             | Action::Exempt(_)
             | Action::Fill { .. }
             | Action::Disk { .. }
+            | Action::Link { .. }
             | Action::Kill(_)
             | Action::Limit(_)
             | Action::Mask(_)

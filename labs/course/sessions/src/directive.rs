@@ -1,8 +1,10 @@
 //! Parses the lines of a session that begin with `#`.
 
+use std::net::Ipv4Addr;
+
 use anyhow::{Context, Result, anyhow, ensure};
 
-use crate::{Action, SERVERS, is_id};
+use crate::{Action, LinkState, SERVERS, is_id};
 
 /// Parses a directive, without its `#`.
 pub(crate) fn parse(text: &str) -> Result<Action> {
@@ -53,6 +55,9 @@ pub(crate) fn parse(text: &str) -> Result<Action> {
             let free_kb = free_kb.context("`#disk` needs a positive number of kilobytes, or `read-only`")?;
             Ok(Action::Disk { folder: folder.into(), free_kb: Some(free_kb) })
         }
+        "link" => parse_link(rest).context(
+            "`#link` needs loopback addresses, then `up`, `down` or KB/s: `127.0.0.2 ~ 127.0.0.3 ~ down`",
+        ),
         "id" => {
             let (id, command) = halves()?;
             ensure!(is_id(id), "`#id` needs an id of 40 hexadecimal digits, not `{id}`");
@@ -115,6 +120,51 @@ pub(crate) fn parse(text: &str) -> Result<Action> {
     }
 }
 
+fn parse_link(text: &str) -> Option<Action> {
+    let [one_side, other_side, state] = text.split(" ~ ").collect::<Vec<_>>()[..] else { return None };
+    let addresses = |side: &str| -> Option<Vec<Ipv4Addr>> {
+        side.split(' ').map(|word| word.parse().ok().filter(Ipv4Addr::is_loopback)).collect()
+    };
+    let (one_side, other_side) = (addresses(one_side)?, addresses(other_side)?);
+    let pairs = one_side.iter().flat_map(|&one| other_side.iter().map(move |&other| [one, other])).collect();
+
+    let state = match state {
+        "up" => LinkState::Up,
+        "down" => LinkState::Down,
+        rate => LinkState::Slow(rate.parse().ok().filter(|&rate| rate > 0)?),
+    };
+    Some(Action::Link { pairs, state })
+}
+
 fn words(text: &str) -> Vec<String> {
     text.split_whitespace().map(String::from).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_link_joins_each_address_of_one_side_with_each_of_the_other() {
+        let Ok(Action::Link { pairs, state }) = parse("link 127.0.0.2 ~ 127.0.0.3 127.0.0.4 ~ 64") else {
+            panic!("the directive is valid");
+        };
+        let host = |last| Ipv4Addr::new(127, 0, 0, last);
+        assert_eq!(pairs, [[host(2), host(3)], [host(2), host(4)]]);
+        assert_eq!(state, LinkState::Slow(64));
+    }
+
+    #[test]
+    fn a_link_needs_two_sides_of_loopback_addresses_and_a_state() {
+        for wrong in [
+            "link",
+            "link 127.0.0.2 ~ down",
+            "link 127.0.0.2 ~ 192.0.2.1 ~ down",
+            "link 7000 ~ 7001 ~ down",
+            "link 127.0.0.2 ~ 127.0.0.3 ~ 0",
+            "link 127.0.0.2 ~ 127.0.0.3 ~ cut",
+        ] {
+            assert!(parse(wrong).is_err(), "{wrong}");
+        }
+    }
 }

@@ -20,7 +20,7 @@ pub mod markdown;
 mod paste;
 mod shell;
 
-pub use action::Action;
+pub use action::{Action, LinkState};
 pub use block::{Block, Step, blocks};
 pub use group::{Group, PAGE_PORTS, first_line, group_name, groups};
 pub use paste::{BREAK, Destination, Paste, SECOND_TERMINAL_LINE, Servers};

@@ -88,7 +88,8 @@ impl Namespaces {
         format!("/proc/{}/root{}", self.owner.id(), folder.display()).into()
     }
 
-    fn run(&self, command: &Command) -> Result<String> {
+    /// Runs a command inside the namespaces, and returns its output.
+    pub(super) fn run(&self, command: &Command) -> Result<String> {
         let output = self.enter(command).output().context("cannot run `nsenter`")?;
         ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr).trim_end());
         Ok(String::from_utf8(output.stdout)?)

@@ -18,8 +18,8 @@ const OF_REDIS: [&str; 2] = ["redis-server", "redis-cli"];
 /// Valkey's server and client. CI has them only where it can install them, so they are never required.
 pub(super) const OF_VALKEY: [&str; 2] = ["valkey-server", "valkey-cli"];
 
-/// Checks a snapshot. It is taken from the folder of the session's server.
-const CHECK_RDB: &str = "redis-check-rdb";
+/// They check a snapshot and an AOF, and are taken from the folder of the session's server.
+const FILE_CHECKERS: [&str; 2] = ["redis-check-rdb", "redis-check-aof"];
 
 /// The version before an upgrade: Redis 7.0 on every real server. On our node it is our node, so that the
 /// upgrade becomes a rolling restart.
@@ -103,7 +103,7 @@ impl Programs {
                 in_folder(&folder, name).with_context(|| format!("no `{name}` in {}", folder.display()))?;
             programs = programs.with_installed(name, path);
         }
-        let names = OF_REDIS.into_iter().chain([CHECK_RDB, FILTER]).chain(FILE_COMMANDS);
+        let names = OF_REDIS.into_iter().chain(FILE_CHECKERS).chain([FILTER]).chain(FILE_COMMANDS);
         let old = programs.real.get("redis-7").map(|[server, _]| (OLD_SERVER, server.clone()));
         let installed = names.filter_map(|name| Some((name, on_path(name)?))).chain(old);
         let programs = installed.fold(programs, |programs, (name, path)| programs.with_installed(name, path));
@@ -133,9 +133,9 @@ impl Programs {
     /// Gives these two names to an installed server and its client.
     fn replaced(&self, names: [&str; 2], server: &str) -> Option<Programs> {
         let paths = self.real.get(server)?;
-        let checker = paths[0].parent().and_then(|folder| in_folder(folder, CHECK_RDB));
-        let checker = checker.filter(|_| names == OF_REDIS).map(|path| (CHECK_RDB, path));
-        let paths = names.into_iter().zip(paths.clone()).chain(checker);
+        let beside_server = |name| Some((name, in_folder(paths[0].parent()?, name)?));
+        let checkers = FILE_CHECKERS.into_iter().filter(|_| names == OF_REDIS).filter_map(beside_server);
+        let paths = names.into_iter().zip(paths.clone()).chain(checkers);
         Some(paths.fold(self.clone(), |programs, (name, path)| programs.with_installed(name, path)))
     }
 
@@ -148,8 +148,8 @@ impl Programs {
     /// when run.
     pub(super) fn missing(&self, command: &str) -> Option<String> {
         let program = CommandLine::parse(command).ok()?.program;
-        let is_optional =
-            [OF_REDIS, OF_VALKEY, [CHECK_RDB, OLD_SERVER]].as_flattened().contains(&program.as_str());
+        let is_optional = program == OLD_SERVER
+            || [OF_REDIS, OF_VALKEY, FILE_CHECKERS].as_flattened().contains(&program.as_str());
         (is_optional && !self.by_name.contains_key(&program)).then_some(program)
     }
 

@@ -20,6 +20,7 @@ use tempfile::TempDir;
 use super::compare::{self, Masks};
 use book_preprocessor::session::{Action, BREAK, Block, OUR_SERVER, Step, is_id};
 
+use super::links::Links;
 use super::namespaces::{Namespaces, REMOTE_ADDRESS};
 use super::ports::Ports;
 use super::process::Process;
@@ -91,9 +92,10 @@ impl Runner {
         if blocks.iter().any(|block| block.text.contains("bind 127.0.0.2")) && !has_more_addresses() {
             return skip("the address 127.0.0.2");
         }
-        let mut steps = blocks.iter().flat_map(|block| &block.steps);
-        let needs_disks = steps.any(|step| matches!(step.action, Action::Disk { .. }));
-        let needs_network = blocks.iter().any(|block| block.text.contains(REMOTE_ADDRESS));
+        let steps = || blocks.iter().flat_map(|block| &block.steps);
+        let needs_disks = steps().any(|step| matches!(step.action, Action::Disk { .. }));
+        let needs_links = steps().any(|step| matches!(step.action, Action::Link { .. }));
+        let needs_network = needs_links || blocks.iter().any(|block| block.text.contains(REMOTE_ADDRESS));
         let needs_namespaces = needs_disks || needs_network;
         let namespaces = needs_namespaces.then(|| Namespaces::new(needs_network, self.limit)).flatten();
         if needs_namespaces && namespaces.is_none() {
@@ -102,6 +104,9 @@ impl Runner {
             } else {
                 "user namespaces for `#disk`"
             });
+        }
+        if needs_links && namespaces.as_ref().is_none_or(|namespaces| Links::prepare(namespaces).is_err()) {
+            return skip("`nft` or `tc` for `#link`");
         }
         let masks = match Masks::of(blocks) {
             Ok(masks) => masks,
@@ -118,6 +123,7 @@ impl Runner {
             has_sentinels: false,
             folder: tempfile::tempdir().expect("the system has a folder for temporary files"),
             namespaces,
+            links: Links::default(),
             ports: Ports::avoiding(blocks.iter().map(|block| &*block.text)),
             servers: BTreeMap::new(),
             addresses: BTreeMap::new(),
@@ -166,6 +172,7 @@ struct Session<'a> {
     folder: TempDir,
     /// The file systems of `#disk` and the session's own network, if it needs either.
     namespaces: Option<Namespaces>,
+    links: Links,
     ports: Ports,
     /// The servers, by their port on the page.
     servers: BTreeMap<u16, Process>,
@@ -265,6 +272,10 @@ impl Session<'_> {
                     Some(free_kb) => namespaces.set_free_space(&folder, *free_kb)?,
                     None => namespaces.set_read_only(&folder)?,
                 }
+            }
+            Action::Link { pairs, state } => {
+                let namespaces = self.namespaces.as_ref().context("the session has no namespaces")?;
+                self.links.set(namespaces, pairs, *state)?;
             }
             Action::Repeat => self.repeats = true,
             Action::Lost { count, row } => self.count_lost(count, row.as_deref())?,
