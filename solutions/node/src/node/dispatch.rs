@@ -303,7 +303,7 @@ impl Node {
             return Err(text);
         }
 
-        // `min-replicas-to-write` stops an isolated master from accepting writes that a failover discards.
+        // `min-replicas-to-write` limits how long an isolated master accepts writes that a failover discards.
         if write && let Some(text) = self.replication.write_refusal(self.now, &self.config) {
             return Err(text.into());
         }
