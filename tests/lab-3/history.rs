@@ -238,8 +238,8 @@ pub(super) fn offers(trace: &mut Trace) -> Result<(), Broken> {
     trace_offer(trace, &Past::Loaded { saved: None });
     score::why(
         trace,
-        "The file records the position of its data, so the node offers that position, and a restart needs no \
-         full synchronisation.",
+        "The file records the position of its data, so the node offers that position, and can continue if \
+         the master's backlog still covers it.",
     );
     trace_offer(trace, &Past::Loaded { saved: Some(at('A', 70)) });
 

@@ -85,7 +85,7 @@ pub(super) fn answers(trace: &mut Trace) -> Result<(), Broken> {
     score::why(
         trace,
         "An error that begins with LOADING is as valid as PONG, whatever text follows, because the instance \
-         has restarted and will soon serve again.",
+         is only loading its data, after a restart or from its master.",
     );
     run(trace, &[(2601, error("LOADING Redis is loading the dataset in memory")), (3600, None)])?;
     score::why(

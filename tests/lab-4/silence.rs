@@ -43,8 +43,8 @@ pub(super) fn silences(trace: &mut Trace) -> Result<(), Broken> {
     check_master(trace, "a PING unanswered for 5001 ms", unanswered(5001, 6000));
     score::why(
         trace,
-        "Silence makes any kind of instance down, not only a master, or a dead replica could be chosen for \
-         promotion.",
+        "Silence makes any kind of instance down, not only a master, or a failover would wait for a dead \
+         replica.",
     );
     check_sdown(trace, "the same, for a replica", Kind::Replica, unanswered(5001, 6000), None);
     check_sdown(trace, "the same, for a sentinel", Kind::Sentinel, unanswered(5001, 6000), None);
@@ -94,8 +94,8 @@ pub(super) fn silences(trace: &mut Trace) -> Result<(), Broken> {
     check_sdown(trace, text, Kind::Master, unanswered(5001, 6000), Some(ago(100)));
     score::why(
         trace,
-        "The reported role may be stale during a failover, so it counts only after down-after plus two INFO \
-         periods (5000 + 2 × 10000 ms).",
+        "As in Redis, the reported role counts only after down-after plus the time for two more INFO \
+         replies (5000 + 2 × 10000 ms).",
     );
     let text = "a master that has reported the role of a replica for 24999 ms";
     check_sdown(trace, text, Kind::Master, good(), Some(ago(24_999)));
@@ -111,8 +111,8 @@ pub(super) fn silences(trace: &mut Trace) -> Result<(), Broken> {
     check_master(trace, text, Contact { heard_at: ago(100), ..unanswered(5001, 6000) });
     score::why(
         trace,
-        "A pending PING still counts after a disconnect, or a master whose connection has closed would never \
-         be down.",
+        "A pending PING still counts after a disconnect, because only a valid reply ends the \
+         silence.",
     );
     let text = "not connected, a PING unanswered for 5001 ms";
     check_master(trace, text, Contact { connected_at: None, ..unanswered(5001, 6000) });

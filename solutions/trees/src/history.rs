@@ -102,7 +102,8 @@ pub fn restarted(saved: Option<Position>, new: ReplId) -> (History, Offset) {
 pub fn offer(past: &Past) -> Option<Position> {
     // <exercise 3.7 offer>
     match *past {
-        // The secondary ID would hide the writes since the promotion, which the new master may not have.
+        // Only the current ID covers what this node wrote as a master. If it offered the secondary ID, it
+        // could continue and keep writes that the new master lacks.
         Past::Master { history, offset } => Some(Position { id: history.id, offset }),
         // Bytes that were received but not applied are discarded with the link, so they must be sent again.
         Past::Replica { history, applied, .. } => Some(Position { id: history.id, offset: applied }),

@@ -26,7 +26,7 @@ pub enum Upstream {
     ContinuedUnderNewId,
     /// `+FULLRESYNC`: a snapshot is on its way. The node still has its old data.
     Resynchronising,
-    /// The snapshot has arrived completely, and has replaced the old data.
+    /// The snapshot has arrived completely, and replaces the old data.
     Replaced,
     /// The node became a master itself.
     Promoted,
@@ -87,7 +87,7 @@ pub fn accepts(role: &Role, link_online: bool, failing_over: bool) -> Result<(),
         return Err(NoMasterLink::FailingOver);
     }
 
-    // Without its master, a replica may have stale data, which a full synchronisation is about to replace.
+    // Redis refuses even if the replica still has its data, which a full synchronisation may soon replace.
     let is_out_of_sync = *role != Role::Master && !link_online;
     if is_out_of_sync {
         return Err(NoMasterLink::LinkDown);

@@ -70,8 +70,8 @@ impl Opinions {
 /// `own` is this sentinel's opinion, and `others` counts the other sentinels that say "down".
 pub fn objectively_down(kind: Kind, own: bool, others: usize, quorum: usize) -> bool {
     // <exercise 4.7 objectively_down>
-    // ODOWN allows a failover, so it exists only for masters. The others cannot outvote a sentinel that still
-    // gets replies, because their opinions may be from an outage that is over.
+    // ODOWN allows a failover, so it exists only for masters. A sentinel that still gets replies does not
+    // declare it. That is no veto: the others can reach the quorum, and this sentinel still votes.
     let suspects_master = kind == Kind::Master && own;
 
     // The quorum includes this sentinel.

@@ -28,8 +28,8 @@ pub fn subjectively_down(
         (None, Some(_)) => Millis::ZERO,
     };
 
-    // A master that has become a replica answers every `PING`, but no client can write to it. The reported
-    // role may be stale during a failover, so two more `INFO` replies get the chance to correct it.
+    // A master that has become a replica answers every `PING`, but no client can write to it. As in
+    // Redis, two more `INFO` replies get the chance to correct the role.
     let role_timeout = down_after + periods.info * 2;
     let is_lasting_replica = claims_replica_since.is_some_and(|since| now.since(since) > role_timeout);
     let has_wrong_role = kind == Kind::Master && is_lasting_replica;

@@ -49,8 +49,8 @@ impl Tilt {
         // <exercise 4.9>
         let last = std::mem::replace(&mut self.last_tick, now);
 
-        // `since` saturates at zero, so a clock that was set back needs a test of its own. A jump during TILT
-        // starts it over, because the times recorded so far are wrong again.
+        // `now.since(last)` is zero if the clock was set back, so that needs a test of its own. A jump during
+        // TILT starts it over, because the times recorded so far are wrong again.
         let has_jumped = now < last || now.since(last) > periods.tilt_trigger;
         if has_jumped {
             self.since = Some(now);
