@@ -87,8 +87,8 @@ fn reason(stage: &Stage, reply: &Told) -> &'static str {
              `replace`, or it would fail with BUSYKEY."
         }
         (Stage::Send { .. }, Told::BusyKey) => {
-            "Clients use the source's copy until it has moved, so the target's is outdated, and the same \
-             `Send` is repeated with `replace`."
+            "Clients use the source's copy until it has moved, so this director lets that copy win, and \
+             repeats the same `Send` with `replace`."
         }
         (_, Told::Lost) => {
             "Without a reply, the command may not have been executed; it is safe to repeat, so the stage \

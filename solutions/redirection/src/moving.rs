@@ -151,8 +151,8 @@ impl<N: Copy + Eq> SlotState<N> {
                     self.moving.to = None;
                 }
 
-                // The other nodes accept the new claim only if its epoch is greater than the source's.
-                // Until they hear of it, they redirect clients to the source, so they are told at once.
+                // While the source still claims the slot, the new claim wins only with a greater epoch.
+                // The other nodes redirect clients to the source until they hear, so they are told at once.
                 let ends_import = new_owner == self.me && self.moving.from.is_some();
                 if ends_import {
                     self.moving.from = None;

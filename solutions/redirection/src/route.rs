@@ -234,7 +234,7 @@ pub fn on_the_move<N: Copy + Eq>(
         return None;
     }
 
-    // `MIGRATE` is what moves the keys. If a missing key redirected it, the migration could not finish.
+    // `MIGRATE` is what moves the keys. If it were redirected, one missing key would fail its whole batch.
     if asked.migrate {
         return Some(Route::Serve);
     }

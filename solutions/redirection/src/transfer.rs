@@ -205,7 +205,8 @@ impl<N: Copy> Transfer<N> {
             (Stage::Announce(_) | Stage::Done, _) => Stage::Done,
 
             // A `MIGRATE` that timed out may have left copies on the target. Clients use the source's copy
-            // as long as it exists, so overwriting the target's loses nothing.
+            // as long as it exists, so that copy wins. After a failover of the source, the target's copy can
+            // be the newer one, so `redis-cli` and `ha-cli` stop at a `BUSYKEY` if the values differ.
             (Stage::Send { replace, .. }, Told::Lost | Told::BusyKey) => {
                 *replace = true;
                 return Progress::Again;
