@@ -74,7 +74,7 @@ pub fn multibulk_count(line: &[u8], limits: &Limits) -> Result<usize, ProtocolEr
 /// The errors are [`ProtocolError::InvalidBulkLength`] and [`ProtocolError::UnauthenticatedBulkLength`].
 pub fn bulk_length(line: &[u8], limits: &Limits) -> Result<usize, ProtocolError> {
     // <exercise 0.3 bulk_length>
-    // The server buffers a whole argument before it runs the command, so these limits bound its memory.
+    // The server buffers a whole argument before it runs the command, so its length needs a limit.
     let length = parse_integer(line).ok_or(ProtocolError::InvalidBulkLength)?;
     if length > limits.bulk {
         return Err(ProtocolError::InvalidBulkLength);
