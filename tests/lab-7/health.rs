@@ -112,7 +112,7 @@ pub(super) fn serving(trace: &mut Trace) -> Result<(), Broken> {
     score::why(
         trace,
         "An uncovered slot stops the node only while full coverage is required, and no wait follows, \
-         because a node in the majority has missed no news.",
+         because Redis waits only after a start or a minority.",
     );
     look(trace, &mut master, 13_500, 1000, hole);
     look(trace, &mut master, 13_600, 1000, Seen { covered: false, full_coverage: false, ..seen });
@@ -133,8 +133,8 @@ pub(super) fn serving(trace: &mut Trace) -> Result<(), Broken> {
 
     score::why(
         trace,
-        "An uncovered slot takes precedence over the wait but does not restart it, because only a minority \
-         (last at 14000) makes a master miss news.",
+        "An uncovered slot takes precedence over the wait but does not restart it, because Redis counts \
+         from the last check in a minority (14000).",
     );
     look(trace, &mut master, 14_900, 1000, hole);
     look(trace, &mut master, 15_100, 1000, seen);
@@ -253,7 +253,7 @@ fn split(trace: &mut Trace, split: &Split) -> Result<(), Broken> {
             score::why(
                 trace,
                 "After its quiet start, a master serves only while it reaches more than half of the \
-                 masters, so the two sides of a partition never serve at once.",
+                 masters, so at most one side serves once both have detected a partition.",
             );
         } else {
             score::why(

@@ -79,8 +79,8 @@ pub(super) fn dues(trace: &mut Trace) -> Result<(), Broken> {
 
     score::why(
         trace,
-        "Only a pong postpones the next ping, because other packets do not show that this node's own \
-         messages reach the member.",
+        "Only `pong_received` postpones the next ping; other packets from the member do not show that this \
+         node's own messages reach it.",
     );
     judge(trace, &packet(contact(501, None), 10), 1000);
 

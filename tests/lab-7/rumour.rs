@@ -285,14 +285,14 @@ pub(super) fn beliefs(trace: &mut Trace) -> Result<(), Broken> {
     score::why(
         trace,
         "A voter's healthy entry withdraws its report with `Some(false)`, but the pong time is ignored \
-         while a report exists, or it would delay the deciding ping.",
+         while a report exists, so that this node pings the member itself.",
     );
     merge_entry(trace, &healthy, &Known { reported: true, ..fine }, true);
 
     score::why(
         trace,
-        "Only a voter can withdraw a report, and the pong time is ignored while a report exists, or it \
-         would delay the deciding ping.",
+        "Only a voter can withdraw a report, and the pong time is ignored while a report exists, so \
+         that this node pings the member itself.",
     );
     merge_entry(trace, &healthy, &Known { reported: true, ..fine }, false);
 
@@ -328,8 +328,8 @@ pub(super) fn beliefs(trace: &mut Trace) -> Result<(), Broken> {
 
     score::why(
         trace,
-        "This node's own flag does not block a pong time, because without a pending ping the member has \
-         answered; time and address are decided independently.",
+        "As in Redis, this node's own flag does not block a pong time; time and address are decided \
+         independently.",
     );
     merge_entry(trace, &moved, &Known { waiting: false, ..lost }, false);
 

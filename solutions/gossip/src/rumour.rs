@@ -144,7 +144,7 @@ pub fn merge(now: Millis, rumour: &GossipEntry, known: &Known, teller_votes: boo
     let report = report_counts.then_some(rumour.failing);
 
     // A newer pong time saves a ping. But if the member may be down, this node must find out whether it can
-    // reach the member itself. Its own flag does not matter: without a pending ping, the member has answered.
+    // reach the member itself. Redis does not look at this node's own flag here.
     let may_be_down = rumour.failing || known.waiting || known.reported;
 
     // An old time would cause needless pings. One from a fast clock would postpone the next ping, and so
