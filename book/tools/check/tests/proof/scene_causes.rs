@@ -16,18 +16,18 @@ fn a_full_sync_follows_when_missed_writes_have_left_the_backlog() {
     assert!(lacked.len() >= 20);
     assert_eq!(squares(&mut reader, "redis-2", "trimmed"), &lacked - &backlog);
 
-    // The backlog is trimmed in blocks, so its length varies. A write takes 4131 bytes of the stream.
-    for at in [7250, 8750, 9750] {
+    // The backlog is trimmed in blocks, so its length varies. A write takes 4132 bytes of the stream.
+    for at in [19250, 20750, 21750] {
         reader.value(&format!("player().jump({at})"));
         let info = ask(&mut reader, "redis-1", "INFO replication");
         let bytes = client::info::field(&info, "repl_backlog_histlen").and_then(|bytes| bytes.parse().ok());
-        let writes = bytes.map(|bytes: usize| bytes / 4131);
+        let writes = bytes.map(|bytes: usize| bytes / 4132);
         assert_eq!(Some(squares(&mut reader, "redis-1", "backlog").len()), writes, "at {at}");
     }
     reader.value("player().jump(player().settled.at)");
 
     reader.click("part('.play-results button')");
-    reader.value("player().pause(), player().jump(11750)");
+    reader.value("player().pause(), player().jump(23750)");
     assert!(squares(&mut reader, "redis-2", "missing").len() > 15);
     assert!(squares(&mut reader, "redis-2", "trimmed").is_empty());
     reader.assert_no_errors();
