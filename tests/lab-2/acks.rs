@@ -135,7 +135,7 @@ fn counts(trace: &mut Trace) {
 const ASKS: &str = "Too few replicas have the offset and the deadline is ahead, so a new WAIT blocks and \
     sends a GETACK; otherwise it would wait up to a second for regular ACKs.";
 const KEEPS: &str = "Too few replicas have the offset and no deadline has passed, so the client keeps \
-    waiting; a GETACK after each ACK would cause ACKs without end.";
+    waiting; the first GETACK follows the write, so one is enough.";
 
 pub(super) fn acknowledged(trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "who has what".into();
@@ -160,7 +160,7 @@ pub(super) fn acknowledged(trace: &mut Trace) -> Result<(), Broken> {
     heading(master.trace, "two replicas, and a write that ends at 500");
     let mut master = Master::new(trace);
     master.why(
-        "This client has written nothing, so every online replica has its offset of 0, and the reply needs \
+        "This client has sent no command, so every online replica has its offset of 0, and the reply needs \
          no ACK.",
     );
     master.attach("alpha");
@@ -335,10 +335,7 @@ fn try_write(trace: &mut Trace, now: Millis, heard: &[Millis], gate: &WriteGate)
             "`gate.replicas` is 0, the default, which turns the gate off; otherwise a master without \
              replicas could never write."
         }
-        (_, 0) => {
-            "`gate.max_lag` is 0, which turns the gate off whatever the count, because even a healthy \
-             replica often has a lag of 1."
-        }
+        (_, 0) => "`gate.max_lag` is 0, which turns the gate off whatever the count, as in Redis.",
         _ => {
             "The master writes if at least `gate.replicas` replicas are good; with fewer it may be cut off, \
              and a failover would lose its writes."

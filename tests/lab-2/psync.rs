@@ -43,8 +43,8 @@ const ASKED: &str = "`?` is checked first, before the IDs, the backlog or the -1
     count every new replica as a failed partial resynchronisation.";
 const OTHER_HISTORY: &str = "This ID equals neither the current ID nor a secondary one, and in another \
     history the same offset means different data.";
-const BEYOND_COMES_FIRST: &str = "The end of the shared history is checked before the backlog, because the \
-    log must name the real cause: this replica has writes that this master never saw.";
+const BEYOND_COMES_FIRST: &str = "The end of the shared history is checked before the backlog, as in \
+    Redis: this replica has bytes that this master never saw.";
 
 pub(super) fn decisions(trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "PSYNC at a master".into();
@@ -89,8 +89,8 @@ pub(super) fn decisions(trace: &mut Trace) -> Result<(), Broken> {
     decide(trace, &plain, None, &present, 501);
     score::why(
         trace,
-        "The ID is checked before the backlog, because the log must name the real cause: no backlog could \
-         help a replica with another history.",
+        "The ID is checked before the backlog, as in Redis: no backlog could help a replica with another \
+         history.",
     );
     decide(trace, &plain, None, &other, 501);
     score::why(trace, ASKED);
@@ -119,7 +119,7 @@ pub(super) fn decisions(trace: &mut Trace) -> Result<(), Broken> {
     score::why(
         trace,
         "This replica has byte 401 from the old master, but the shared history ends at 400, so it has a \
-         write that this master never saw.",
+         byte that this master never saw.",
     );
     decide(trace, &promoted, window, &earlier, 402);
     score::why(

@@ -197,8 +197,7 @@ impl std::error::Error for NoReplicas {}
 /// Decides whether a master accepts writes. `good` is its number of good replicas.
 pub fn may_write(gate: &WriteGate, good: usize) -> Result<(), NoReplicas> {
     // <exercise 2.8 may_write>
-    // A `max_lag` of 0 turns the gate off. As a limit, it would refuse writes at random, because ACKs come
-    // once a second, and so even a healthy replica often has a lag of 1.
+    // A `max_lag` of 0 turns the gate off, as in Redis.
     let is_off = gate.replicas == 0 || gate.max_lag == Millis::ZERO;
     if is_off || good >= gate.replicas { Ok(()) } else { Err(NoReplicas) }
     // </exercise>

@@ -87,7 +87,8 @@ pub fn psync(history: &History, window: Option<Window>, id: &[u8], offset: i64) 
         let Some(shared) = history.earlier.filter(|earlier| is_requested(earlier.id)) else {
             return Verdict::Full(Why::OtherHistory);
         };
-        // This replica got writes from the old master that this node never saw. The stream cannot undo them.
+        // This replica got bytes from the old master that this node never saw. They may be only a `PING`,
+        // but the stream could not undo a write.
         if wanted > shared.offset.0 + 1 {
             return Verdict::Full(Why::BeyondCommonPast);
         }
