@@ -53,7 +53,7 @@ pub(super) fn votes(trace: &mut Trace) -> Result<(), Broken> {
     score::why(
         trace,
         "The current epoch is already 3 and never decreases, so a request for epoch 2 is refused: that \
-         attempt is over.",
+         attempt is superseded.",
     );
     ask_for_vote(trace, &mut ballot, 2, 'a');
     score::why(

@@ -69,8 +69,8 @@ pub(super) fn choices(trace: &mut Trace) -> Result<(), Broken> {
     among(trace, &[]);
     score::why(
         trace,
-        "Among equal replicas the smallest run ID wins, whatever the order of the list, so that every \
-         sentinel makes the same choice.",
+        "Among equal replicas the smallest run ID wins, whatever the order of the list, so that the \
+         choice is deterministic.",
     );
     among(trace, &[b.clone(), a.clone(), c.clone()]);
     score::why(

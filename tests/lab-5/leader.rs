@@ -100,8 +100,8 @@ pub(super) fn tallies(trace: &mut Trace) -> Result<(), Broken> {
     offer_after(trace, "b");
     score::why(
         trace,
-        "On a tie the smallest run ID wins, because sentinels that broke a tie differently would split the \
-         vote.",
+        "On a tie the smallest run ID wins. That is this lab's convention; Redis takes the first candidate \
+         in its hash table.",
     );
     offer_after(trace, "bc");
     score::why(
@@ -114,7 +114,7 @@ pub(super) fn tallies(trace: &mut Trace) -> Result<(), Broken> {
     score::why(
         trace,
         "Votes for this sentinel count like any others, with no bonus: most votes first, then the smallest \
-         run ID, so that all sentinels choose alike.",
+         run ID.",
     );
     offer_after(trace, "mb");
     offer_after(trace, "bmm");

@@ -194,8 +194,8 @@ pub(super) fn failovers(trace: &mut Trace) -> Result<(), Broken> {
     run(trace, f, &[(55_400, connected)]);
     score::why(
         trace,
-        "While the promoted replica is down, Rewire returns `None`, even after its timeout, because going on \
-         would send replicas and clients to a dead node.",
+        "While the promoted replica is down, Rewire returns `None`, even after its timeout: as in Redis, a \
+         failover does not end while its new master is down.",
     );
     run(trace, f, &[(55_401, down)]);
     score::why(
@@ -265,8 +265,8 @@ pub(super) fn failovers(trace: &mut Trace) -> Result<(), Broken> {
     run(trace, f, &[(140_100, elected), (140_200, chosen), (140_300, down), (140_400, master)]);
     score::why(
         trace,
-        "Rewire tests `promoted_down` first and returns `None`, even if the others are done, because going \
-         on would send replicas and clients to a dead node.",
+        "Rewire tests `promoted_down` first and returns `None`, even if the others are done: as in Redis, \
+         a failover does not end while its new master is down.",
     );
     run(trace, f, &[(140_500, down), (140_600, Facts { rewired: true, ..down })]);
 

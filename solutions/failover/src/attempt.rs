@@ -31,7 +31,7 @@ impl Attempt {
     /// `rng.below(n)` returns a number below `n`.
     pub fn begins(now: Millis, rng: &mut Rng) -> Attempt {
         // <exercise 5.3 begins>
-        // Without the delay, candidates that have split the vote would retry together, and split it again.
+        // Without the delay, candidates that have split the vote could retry together, and split it again.
         let delay = Millis(rng.below(MAX_DESYNC.0));
         Attempt { at: Some(now + delay) }
         // </exercise>

@@ -56,7 +56,7 @@ impl Ballot {
         let new_epoch = vote.epoch > self.current;
         self.current = self.current.max(vote.epoch);
 
-        // A request from an earlier epoch belongs to an attempt that is over. Redis tests `current <= epoch`
+        // A request from an earlier epoch belongs to a superseded attempt. Redis tests `current <= epoch`
         // here, which also means "equal", because the current epoch is now at least the request's.
         let is_current = vote.epoch == self.current;
 

@@ -77,7 +77,7 @@ pub fn choose(
     };
 
     // The priority is the operator's choice, so it outranks the offset, even if that loses writes. The run ID
-    // only makes all sentinels choose alike. `None` would sort first, but Redis puts a missing ID last.
+    // only makes the choice deterministic. `None` would sort first, but Redis puts a missing ID last.
     let rank = |candidate: &Candidate| {
         let lacks_id = candidate.id.is_none();
         (candidate.priority, std::cmp::Reverse(candidate.offset), lacks_id, candidate.id)

@@ -17,7 +17,8 @@ pub type Claim = AdvertisedConfig;
 /// Returns whether the configuration in a hello replaces ours: only if its epoch is greater.
 pub fn newer(ours: &AdvertisedConfig, theirs: &AdvertisedConfig) -> bool {
     // <exercise 5.7>
-    // An epoch has only one leader, so an equal epoch brings nothing new.
+    // An equal epoch normally means the same configuration. Two forced failovers can share an epoch, and then
+    // each sentinel keeps its own until the next failover.
     theirs.epoch > ours.epoch
     // </exercise>
 }

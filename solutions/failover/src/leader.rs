@@ -36,8 +36,8 @@ pub fn favourite(epoch: Epoch, me: RunId, votes: &[(RunId, Epoch)]) -> RunId {
         }
     }
 
-    // Vote for the front-runner, even a rival, because a split vote only delays the failover. For the same
-    // reason, all sentinels break a tie in the same way.
+    // Vote for the front-runner, even a rival, because a split vote only delays the failover. The run ID
+    // makes a tie deterministic; Redis takes the first candidate in its hash table.
     let ahead = tally.into_iter().max_by_key(|&(candidate, count)| (count, std::cmp::Reverse(candidate)));
     ahead.map_or(me, |(candidate, _)| candidate)
     // </exercise>

@@ -24,6 +24,8 @@
 //!   one in its hash table.
 //! - A vote counts as long as its epoch is the current one ([`leader()`]). Redis forgets a sentinel's vote,
 //!   together with its opinion, when that sentinel has not answered for more than five seconds.
+//! - While the promoted replica is down, [`Failover::step`] reconfigures no replica. Redis keeps doing so.
+//! - [`next_to_rewire`] repeats a `REPLICAOF` that has had no effect for ten seconds. Redis does not.
 
 pub mod attempt;
 pub mod ballot;

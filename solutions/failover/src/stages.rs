@@ -130,7 +130,7 @@ impl Failover {
             Stage::SendNoOne | Stage::WaitPromotion if timed_out => return Some(Act::ReplicaTimeout),
             Stage::SendNoOne | Stage::WaitPromotion => return None,
 
-            // Going on would send replicas and clients to a dead node.
+            // As in Redis, a failover does not end while its new master is down.
             Stage::Rewire if facts.promoted_down => return None,
             Stage::Rewire if facts.rewired => (Act::SwitchOver, Stage::SwitchOver),
             // Clients may have written to the new master, and aborting would discard those writes. So a
