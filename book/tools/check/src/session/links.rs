@@ -14,8 +14,8 @@ use super::namespaces::Namespaces;
 /// The bandwidth of a link that is not slow, in KB per second.
 const FULL_RATE: u32 = 1_000_000;
 
-/// Each direction that a `#link` has named, as its source and its destination. The index identifies its
-/// traffic class.
+/// Each direction that has a traffic class, as its source and its destination. The index identifies the
+/// class.
 #[derive(Default)]
 pub(super) struct Links(Vec<[Ipv4Addr; 2]>);
 
@@ -38,21 +38,24 @@ impl Links {
         pairs: &[[Ipv4Addr; 2]],
         state: LinkState,
     ) -> Result<()> {
-        let rate = if let LinkState::Slow(rate) = state { rate } else { FULL_RATE };
-        let mut elements = Vec::new();
-        for [source, destination] in pairs.iter().flat_map(|&[one, other]| [[one, other], [other, one]]) {
-            let class = self.class(namespaces, [source, destination])?;
-            let limit = format!("htb rate {rate}kbps quantum 1500");
-            run(namespaces, "tc", &format!("class replace dev lo parent 1: classid {class} {limit}"))?;
-            elements.push(format!("{source} . {destination}"));
-        }
-
-        // One transaction changes all links at the same moment. It can delete only elements that exist.
+        let directions: Vec<_> =
+            pairs.iter().flat_map(|&[one, other]| [[one, other], [other, one]]).collect();
+        // One transaction changes all links at the same moment.
+        let elements: Vec<_> = directions.iter().map(|[from, to]| format!("{from} . {to}")).collect();
         let elements = format!("element ip links down {{ {} }}", elements.join(", "));
-        match state {
-            LinkState::Down => run(namespaces, "nft", &format!("add {elements}")),
-            _ => run(namespaces, "nft", &format!("add {elements}; delete {elements}")),
+        let rate = match state {
+            LinkState::Down => return run(namespaces, "nft", &format!("add {elements}")),
+            LinkState::Slow(rate) => rate,
+            LinkState::Up => FULL_RATE,
+        };
+
+        let limit = format!("htb rate {rate}kbps quantum 1500");
+        for direction in directions {
+            let class = self.class(namespaces, direction)?;
+            run(namespaces, "tc", &format!("class replace dev lo parent 1: classid {class} {limit}"))?;
         }
+        // nftables deletes only elements that exist.
+        run(namespaces, "nft", &format!("add {elements}; delete {elements}"))
     }
 
     /// The traffic class of one direction of a link.
