@@ -144,8 +144,8 @@ fn losses(trace: &mut Trace) {
     let lost = Loss { lost: 10, left: 0, claimed: 10 };
     why(
         trace,
-        "A claimant that has taken our last slots, and claims no others, has replaced our master in this \
-         shard, so we follow it even if replica migration is off.",
+        "A claimant that has taken our last slots, and claims no others, looks like the winner of our \
+         shard's election, so we follow it even if replica migration is off.",
     );
     show_loss(trace, lost, true);
     show_loss(trace, lost, false);

@@ -226,8 +226,8 @@ pub(super) fn votes(trace: &mut Trace) -> Result<(), Broken> {
     }
     why(
         trace,
-        "A forced request lifts only the condition that the master has failed, because a second winner \
-         would still discard the first one's writes.",
+        "In Redis 7.0, a forced request lifts only the condition that the master has failed, so the wait \
+         still applies; exercise 11.2 changes that.",
     );
     ask_for_vote(trace, &Case { asker: voted(1), forced: true, ..GOOD });
 
@@ -298,8 +298,8 @@ fn votes_on_slots(trace: &mut Trace) {
 
     why(
         trace,
-        "A request without slots can take nothing from a newer owner, and a shard without slots also holds \
-         elections.",
+        "A request without slots can take nothing from a newer owner, so the voter has no reason to \
+         refuse it.",
     );
     let no_slots = Case { ranges: &[], owners: &[], ..GOOD };
     let up = Asker::Replica { master_failed: false, voted_at: None };

@@ -203,14 +203,15 @@ impl Candidate {
             return Some(Act::Ask { epoch, forced: is_manual });
         };
 
-        // Any two majorities share a voter, so an epoch has one winner. Two halves need not share one.
+        // Any two majorities share a voter, so an epoch has one winner. Exactly half is not enough, because
+        // a sibling could get the votes of the other half.
         let has_majority = self.votes.len() > view.voters / 2;
         if !has_majority {
             return Some(Act::Wait(Reason::Votes));
         }
 
         // The winner may soon be a replica again, and must not win a second time with the same votes.
-        // Our node also discards a winner's election, so an answer passes without this reset.
+        // The tests do not require this reset, because our node also clears the election after a win.
         *self = Candidate::default();
         Some(Act::Win(epoch))
         // </exercise>

@@ -70,8 +70,8 @@ pub fn follows(loss: &Loss, may_migrate: bool) -> bool {
     // A master that never had slots also has none left, but must not follow the first claimant it hears.
     let lost_last_slot = loss.lost > 0 && loss.left == 0;
 
-    // The winner of an election claims only the slots that it took, so following it is no migration. A
-    // claimant with other slots is the master of another shard.
+    // The winner of an election claims only the slots that it took, so following it is no migration. This is
+    // Redis's heuristic: an empty master that has imported our last slot looks the same.
     let is_same_shard = loss.claimed == loss.lost;
     lost_last_slot && (may_migrate || is_same_shard)
     // </exercise>

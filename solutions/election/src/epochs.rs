@@ -25,8 +25,8 @@ pub fn yields(me: NodeId, my_epoch: Epoch, other: NodeId, its_epoch: Epoch) -> b
 /// (`clusterBumpConfigEpochWithoutConsensus` in Redis's `cluster.c`)
 pub fn without_vote(mine: Epoch, current: Epoch, others: impl IntoIterator<Item = Epoch>) -> Option<Epoch> {
     // <exercise 9.8 without_vote>
-    // A node that has the greatest epoch already wins every conflict, so a new one would only risk a
-    // collision. Epoch 0 is the exception, because every node starts with it.
+    // As in Redis, a node keeps its epoch if it knows no greater one. If another master shares that epoch,
+    // `yields` breaks the tie. Epoch 0 is never kept, because every node starts with it.
     let greatest = others.into_iter().fold(current.max(mine), Epoch::max);
     let needs_new_epoch = mine == Epoch(0) || mine < greatest;
     needs_new_epoch.then(|| current.next())

@@ -1,6 +1,6 @@
 //! Manual failover: an operator promotes a replica with `CLUSTER FAILOVER`.
 //!
-//! With the master's help (plain `CLUSTER FAILOVER`) no write is lost:
+//! Plain `CLUSTER FAILOVER` loses no write, if the master hears the result within [`TIMEOUT`]:
 //!
 //! ```text
 //!   replica                               master
@@ -21,8 +21,8 @@ use crate::candidate::ByHand;
 /// Redis's `cluster.h`).
 pub const TIMEOUT: Millis = Millis(5000);
 
-/// The master pauses client writes for at most this multiple of [`TIMEOUT`], so that the pause cannot end
-/// while the replica can still win (`CLUSTER_MF_PAUSE_MULT`).
+/// The master pauses client writes for at most this multiple of [`TIMEOUT`] (`CLUSTER_MF_PAUSE_MULT`). This
+/// is only a backstop, because writes resume as soon as the failover ends or times out.
 pub const PAUSE_FACTOR: u64 = 2;
 
 /// The three forms of the command.
@@ -137,7 +137,7 @@ impl Manual {
     /// the master has not stopped writing, so the replica does not become ready.
     pub fn catch_up(&mut self, applied: Offset) -> bool {
         // <exercise 9.9 catch_up>
-        // At the target, the replica has every write that the master has acknowledged, so none can be lost.
+        // At the target, the replica has every write that the master acknowledged before the pause.
         let has_caught_up = self.target == Some(applied);
         if self.ready || !has_caught_up {
             return false;
@@ -173,15 +173,15 @@ pub struct Pause {
 }
 
 /// Handles a request to pause (`MFSTART`). A master accepts the request only from its own replicas. The
-/// failover times out after [`TIMEOUT`], and writes pause for [`PAUSE_FACTOR`] × [`TIMEOUT`].
+/// failover times out after [`TIMEOUT`], and writes pause for at most [`PAUSE_FACTOR`] × [`TIMEOUT`].
 pub fn pause(now: Millis, sender: NodeId, is_my_replica: bool) -> Option<Pause> {
     // <exercise 9.9 pause>
     if !is_my_replica {
         return None;
     }
 
-    // The replica may win at the last moment, and the news takes time to arrive. A write that the master
-    // accepted in between would be lost, so the pause outlasts the failover.
+    // As in Redis, `writes_until` is only a backstop: the master resumes writes when it aborts at `until`.
+    // If the replica has won and the news is still on its way, those writes are lost.
     let writes_until = now + TIMEOUT * PAUSE_FACTOR;
     Some(Pause { replica: sender, until: now + TIMEOUT, writes_until })
     // </exercise>

@@ -17,8 +17,6 @@
 //! - `CLUSTER FAILOVER` starts a new election. In Redis 7.0 an earlier attempt can block it for four node
 //!   timeouts, and an earlier victory can be mistaken for the new one.
 //! - A replica discards its votes when it changes master.
-//! - `TAKEOVER` always takes a new epoch. In Redis 7.0 a restarted replica mistakes its master's epoch for
-//!   its own, and claims the slots in that epoch.
 //! - A replica that was just moved from another shard cannot win an election and erase the data of its new
 //!   shard, unless an operator forces it. In Redis 7.0 it can (exercise 11.1).
 //! - A replica that has halted stands only with `cluster-replica-validity-factor 0`, and only if no reachable
