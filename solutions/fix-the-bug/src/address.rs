@@ -20,8 +20,8 @@ pub struct Entry {
 /// Whether the failure detector flags this entry `PFAIL` after a node timeout without a packet from it.
 pub fn is_watched(entry: Entry) -> bool {
     // <exercise 11.3 is_watched>
-    // A member with `noaddr` gets no pings, so it stays silent forever. Unless it is flagged, no replica ever
-    // replaces it. A handshake is no member yet, so there is no failure to report.
+    // A member with `noaddr` gets no pings, so it stays silent unless it returns at another address. If it
+    // is not flagged, no replica replaces it. A handshake is no member yet, so there is no failure to report.
     !entry.in_handshake
     // </exercise>
 }
