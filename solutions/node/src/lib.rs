@@ -31,7 +31,7 @@
 //!   write. If it has no key to evict, its clients wait for that.
 //! - A replica loads a snapshot alongside its old data, and swaps only when the snapshot is complete and its
 //!   checksum is valid (`repl-diskless-load swapdb` in Redis). An interrupted transfer therefore loses no
-//!   data.
+//!   data. It disconnects its sub-replicas after loading; by default, Redis does so before.
 //! - One snapshot serves both kinds of replica: it is streamed to those that support an EOF marker, and
 //!   buffered whole for the others. Redis uses one format for all. A buffered snapshot is saved as the RDB
 //!   file, as in Redis, but it is sent from memory.

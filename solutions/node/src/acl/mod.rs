@@ -10,6 +10,8 @@
 //!
 //! - `ACL DRYRUN` and `ACL LOG` cover the `SORT` options that read keys which the command does not name.
 //! - `requirepass` protects `default` even if an ACL file omits that user. Redis then accepts every client.
+//! - `CONFIG REWRITE` writes no `user default` line if `requirepass` describes that user fully. Redis writes
+//!   one, and at the next start it overrides a `requirepass` that you have edited in the file.
 //! - Only one `ACL LOAD` or `ACL SAVE` runs at a time. A second client gets an error.
 
 mod command_index;

@@ -8,6 +8,8 @@
 //! - An open slot migration survives a failover of either shard, if the promoted replica is ours and its old
 //!   master is ours or Valkey. In Redis the promoted replica knows nothing of it, and creates keys that have
 //!   already moved a second time.
+//! - After a failover of the source, the target learns the slot's new owner. A Redis target does not while it
+//!   is importing, so by default it answers `CLUSTERDOWN` for all its keys until `CLUSTER SETSLOT n STABLE`.
 //! - If the target has taken the slot in the meantime, the promoted replica deletes the slot's remaining
 //!   keys, as its old master would have. In Redis they stay on both masters.
 //! - `CLUSTER SETSLOT` waits while the master is paused for a manual failover, as in Valkey. Otherwise the
