@@ -34,6 +34,10 @@
 //!   without its end.
 //! - A NUL byte in an inline command is an ordinary byte here. Redis does not find the end of the line after
 //!   it, and waits for more.
+//! - No memory is reserved for an announced length here. From 32 kB up, Redis reserves an argument's whole
+//!   length at once, to avoid a copy.
+//! - `HELLO` is validated before any of it takes effect, as in Redis 7.2. Redis 7.0 applies `AUTH` and
+//!   `SETNAME` even if a later option is invalid.
 //!
 //! Everything else is meant to be the same, including the texts of the errors.
 

@@ -30,7 +30,8 @@
 //! - **The handshake.** Redis sends `AUTH` and the `REPLCONF`s together and reads the replies afterwards,
 //!   which saves round trips. We send one command at a time, so that you can see what each reply decides.
 //! - **Old masters.** If a master does not know `PSYNC`, Redis falls back to `SYNC`, the command from before
-//!   Redis 2.8 (2013). We end the attempt.
+//!   Redis 2.8 (2013). It does so after any unexpected error, such as `NOAUTH`, and if `SYNC` fails too, it
+//!   reconnects without a pause. We end the attempt, and wait.
 //! - **Malformed replies.** Redis accepts a `+FULLRESYNC` with an invalid replication ID, and loads the
 //!   snapshot under an empty ID. It ignores a malformed ID after `+CONTINUE`, and crashes on a `+CONTINUE`
 //!   that it did not request. We end the attempt in each case, because offsets need a starting position that
@@ -42,8 +43,8 @@
 //!   the file (`repl-diskless-load`). So it never needs memory for both data sets, and it answers `LOADING`
 //!   in the meantime. We load the snapshot into a second data set while it arrives, and swap the two at the
 //!   end. That needs memory for both, and keeps the old data readable until the new data is complete.
-//! - **A failed transfer.** Redis reconnects at once. We wait [`LinkConfig::retry`], so that a snapshot that
-//!   cannot be loaded does not make the master create snapshots in a tight loop.
+//! - **A failed transfer or a timeout.** Redis reconnects at once. We wait [`LinkConfig::retry`], so that a
+//!   snapshot that cannot be loaded does not make the master create snapshots in a tight loop.
 //! - **The first ACK.** Redis sends it at once only after a snapshot with an EOF delimiter. We always do. A
 //!   Redis master whose snapshot process has not ended yet ignores this ACK, and begins the stream with the
 //!   next one, a second later.

@@ -1,6 +1,6 @@
 //! Chapter 2: offsets, the backlog and partial resynchronisation.
 //!
-//! **The problem.** After a one-second network failure, a replica lacks one second of writes, but must load
+//! **The problem.** After a one-second disconnection, a replica lacks one second of writes, but must load
 //! the whole data set again. And a client that gets `OK` does not know whether any replica has its write.
 //!
 //! **The idea.** Both sides count the bytes of the same stream. So a replica can report its offset, and a
@@ -31,7 +31,10 @@
 //!   that count. Our node counts them at each write.
 //! - Redis disconnects a replica that stops reading its snapshot only in a diskless transfer, where a child
 //!   process waits for that replica. Our node always disconnects it.
-//! - Redis times its `PING`s from the start of the server. Our node sends each one a period after the last.
+//! - Redis times its `PING`s by counting timer ticks, so each slow command can delay the next one, and it
+//!   skips one that is due during a manual failover. Our node sends each one a period after the last, or as
+//!   soon as writes resume.
+//! - After a timeout, a Redis replica reconnects at once. Our node waits a second.
 
 // Bodies between `// <exercise N.M>` and `// </exercise>` are yours; the rest is given. This crate starts
 // from generated code: `cargo workbook reset N.M` puts a body back.

@@ -30,9 +30,9 @@
 //!
 //! - When a command gets no answer, `redis-cli` (`clusterManagerMoveSlot`) stops, and leaves the slot to
 //!   `fix`. [`Transfer`] sends the command again.
-//! - After `BUSYKEY`, `redis-cli` compares both values and stops if they differ (unless `--cluster-replace`
-//!   was given). [`Transfer`] overwrites the target's copy: until the slot is handed over, clients use the
-//!   source's copy.
+//! - After `BUSYKEY`, `redis-cli` stops, unless `--cluster-replace` was given or `DEBUG` (disabled by
+//!   default) shows that both values are equal. [`Transfer`] overwrites the target's copy: until the slot is
+//!   handed over, clients use the source's copy.
 //! - [`reshard`] and [`rebalance`] calculate exactly, while `redis-cli` uses single precision. So a share
 //!   that is very close to a whole number may differ by one slot.
 //! - [`close`] clears a `MIGRATING` flag on a node that does not own the slot. `redis-cli` tries to migrate
