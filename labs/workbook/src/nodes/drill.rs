@@ -17,6 +17,7 @@ mod driver;
 mod from_scratch;
 mod health;
 mod narration;
+mod node_failure;
 mod program_testbed;
 mod promises;
 mod record;

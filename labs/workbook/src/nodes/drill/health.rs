@@ -4,6 +4,7 @@ use std::{fmt, io};
 
 use ::client::cluster_nodes::NodeLine;
 
+use super::node_failure::NodeFailure;
 use crate::nodes::cluster_members::View;
 use crate::nodes::shape::Node;
 use crate::nodes::{client, sentinels};
@@ -26,6 +27,7 @@ pub(super) enum Problem {
         master: String,
     },
     Unfinished(&'static str),
+    NodeFailed(NodeFailure),
     /// A process exited unexpectedly: its name, and the end of its log.
     Ended(String, String),
     /// A node was started, but did not become ready or join the others.
@@ -80,6 +82,7 @@ impl fmt::Display for Problem {
                 write!(f, "The data on {replica} differs from that on {master}.")
             }
             Problem::Unfinished(what) => write!(f, "{what} timed out."),
+            Problem::NodeFailed(failure) => write!(f, "{failure}"),
             Problem::Ended(name, log) => write!(f, "{name} exited unexpectedly.\n{}", log.trim_end()),
             Problem::Startup(error) | Problem::Operation(error) => write!(f, "{}", error.trim_end()),
             Problem::Interrupted => write!(f, "Interrupted."),

@@ -204,7 +204,7 @@ impl Trial {
     }
 
     fn is_broken(&self) -> bool {
-        matches!(self.finding, Finding::Broken(_))
+        matches!(self.finding, Finding::Broken(_) | Finding::NodeFailed(_))
     }
 
     fn freezes(&self) -> bool {
@@ -251,7 +251,8 @@ impl Trial {
 /// The result of two attempts. A promise that broke only once is neither broken nor kept.
 fn combine(first: &Finding, second: Finding) -> Finding {
     match (first, &second) {
-        (Finding::Broken(_), Finding::Broken(_)) => second,
+        (Finding::NodeFailed(_), _) => first.clone(),
+        (_, Finding::NodeFailed(_)) | (Finding::Broken(_), Finding::Broken(_)) => second,
         (Finding::Broken(story), _) | (_, Finding::Broken(story)) => {
             Finding::Inconclusive(format!("it broke in only one of two runs. {}", story.join(" ")))
         }

@@ -16,7 +16,7 @@ const BEST_TO_BREAK: &str = "5.2";
 /// What the experiments say about one promise.
 enum Verdict<'a> {
     Kept(&'a Trial),
-    Broken(&'a Trial, &'a [String]),
+    Broken(&'a Trial, Vec<String>),
     Inconclusive(String),
     Untested(&'a Untested),
 }
@@ -26,7 +26,11 @@ fn verdict<'a>(target: &'a Target, all: &[Target]) -> Verdict<'a> {
         return Verdict::Untested(untested);
     }
     for trial in &target.trials {
-        let Finding::Broken(story) = &trial.finding else { continue };
+        let story = match &trial.finding {
+            Finding::Broken(story) => story.clone(),
+            Finding::NodeFailed(failure) => vec![failure.to_string()],
+            Finding::Kept | Finding::Inconclusive(_) => continue,
+        };
         return match spoiler(trial, all) {
             Some(other) => Verdict::Inconclusive(format!("its experiment needs \"{}\"", other.promise.name)),
             None => Verdict::Broken(trial, story),

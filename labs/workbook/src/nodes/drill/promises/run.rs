@@ -9,6 +9,7 @@ use lessons::terminal_experiments::{self, Action, Condition, Step, TerminalExper
 use super::output::{self, RawConnection, pause_until};
 use super::testbed::{Setup, Testbed};
 use crate::nodes::drill::driver::MIN_POLLS;
+use crate::nodes::drill::node_failure::NodeFailure;
 use crate::nodes::drill::{health, is_interrupted};
 use crate::nodes::{client, now, wait_until};
 
@@ -27,6 +28,8 @@ pub(super) enum Finding {
     Kept,
     /// The sentences say what was done, and what the nodes did.
     Broken(Vec<String>),
+    /// A node hung or panicked, which ended the experiment.
+    NodeFailed(NodeFailure),
     /// The danger did not arise, for this reason.
     Inconclusive(String),
 }
@@ -54,7 +57,7 @@ pub(super) fn run(
     let result = run.start(experiment).map_err(Failure::from).and_then(|()| run.steps(&experiment.steps));
 
     let finding = match (run.testbed.panic(), result) {
-        (Some(panic), _) => Finding::Broken([&run.story[..], &[panic]].concat()),
+        (Some(failure), _) => Finding::NodeFailed(failure),
         (None, Ok(())) => Finding::Kept,
         (None, Err(Failure::Inconclusive(error))) => Finding::Inconclusive(quote(&format!("{error:#}"))),
         (None, Err(Failure::Broken(sentence))) => match run.unplanned_tilt(experiment) {

@@ -7,6 +7,7 @@ use std::process::{Child, Stdio};
 use anyhow::{Context, Result, ensure};
 use regions::copy::CHOSEN;
 
+use crate::nodes::drill::node_failure::{Cause, NodeFailure};
 use crate::nodes::process::{self, Signal};
 use crate::nodes::programs::Programs;
 use crate::nodes::shape::{Node, Plan};
@@ -136,7 +137,7 @@ impl<'a> Testbed<'a> {
     }
 
     /// Describes the first node that has panicked. Any other exit is no evidence against the node's code.
-    pub(super) fn panic(&mut self) -> Option<String> {
+    pub(super) fn panic(&mut self) -> Option<NodeFailure> {
         self.running().into_iter().find_map(|node| {
             let log = self.log(&node);
             let (_, panic) = log.rsplit_once(" panicked at ")?;
@@ -146,7 +147,7 @@ impl<'a> Testbed<'a> {
             child.try_wait().ok()?.filter(|status| status.code() == Some(PANIC_CODE))?;
 
             let location_and_message = Vec::from_iter(panic.lines().take(2)).join(" ");
-            Some(format!("{} panicked at {}", node.name, terminal::plain(&location_and_message)))
+            Some(NodeFailure { name: node.name, cause: Cause::Panic(terminal::plain(&location_and_message)) })
         })
     }
 
