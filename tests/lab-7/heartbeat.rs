@@ -375,7 +375,7 @@ fn check_randomness(trace: &mut Trace, rng: &mut Rng) -> Result<(), Broken> {
     let mut times = [0; 20];
     for _ in 0..ROUNDS {
         // Discard the trace of each draw, which would fill many pages.
-        for index in draw_one(&mut Trace::default(), rng, &[Some(100); 20])? {
+        for index in score::unrecorded(|trace| draw_one(trace, rng, &[Some(100); 20]))? {
             times[index] += 1;
         }
     }

@@ -240,10 +240,9 @@ fn last_attempts(trace: &mut Trace) -> Result<(), Broken> {
              a reply to the last attempt is still a success.",
         );
         let mut cache = fresh_cache();
-        let mut unrecorded = Trace::default();
-        let mut request = start_request(&mut unrecorded, &cache, 9252)?;
+        let mut request = score::unrecorded(|trace| start_request(trace, &cache, 9252))?;
         for _ in 0..MAX_ATTEMPTS {
-            answer(&mut unrecorded, &mut cache, 9252, &mut request, failure);
+            score::unrecorded(|trace| answer(trace, &mut cache, 9252, &mut request, failure));
         }
         answer(trace, &mut cache, 9252, &mut request, last);
     }

@@ -30,17 +30,26 @@ pub(crate) enum Case {
     UpTo(usize),
     /// One row in a table of calls. Of these candidate rows, the first with any output is used.
     Row(Vec<usize>),
+    /// The rows before this one.
+    Before(usize),
 }
 
 impl Case {
-    /// The ranges to search for output, in order. Both ends of a range are counts of events.
-    pub(crate) fn ranges(&self) -> impl Iterator<Item = Range<usize>> {
-        let (start_of_run, rows) = match self {
-            Case::Run => (Some(0..usize::MAX), &[][..]),
-            Case::UpTo(event) => (Some(0..event + 1), &[][..]),
-            Case::Row(rows) => (None, &rows[..]),
-        };
-        start_of_run.into_iter().chain(rows.iter().map(|&row| row..row + 1))
+    /// The parts of the run to search for output, in order, each with its range of events.
+    ///
+    /// A silent row does not prove that its call printed nothing, because a suite may write several rows
+    /// after one call. So the earlier rows are searched too.
+    pub(crate) fn parts(&self) -> Vec<(Case, Range<usize>)> {
+        match self {
+            Case::Run => vec![(Case::Run, 0..usize::MAX)],
+            Case::UpTo(event) => vec![(self.clone(), 0..event + 1)],
+            Case::Before(row) => vec![(self.clone(), 0..*row)],
+            Case::Row(rows) => {
+                let own = rows.iter().map(|&row| (self.clone(), row..row + 1));
+                let earlier = rows.iter().min().filter(|&&row| row > 0).map(|&row| Case::Before(row));
+                own.chain(earlier.iter().flat_map(Case::parts)).collect()
+            }
+        }
     }
 }
 

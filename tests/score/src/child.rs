@@ -97,7 +97,7 @@ pub(crate) fn score_in_process(lab: &Lab, id: &str, job: &Job) -> Result<Outcome
 }
 
 fn count_event() {
-    let events = watchdog::count_event();
+    let Some(events) = watchdog::count_event() else { return };
     match CASE.get() {
         Some(Some(case)) if events == case.start => captured_output::mark("the case"),
         Some(Some(case)) if events == case.end => std::process::exit(0),

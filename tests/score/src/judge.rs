@@ -86,9 +86,12 @@ fn judge_fixed(plan: &Plan<'_>, starting: &mut impl FnMut(Seed)) -> Option<Outco
     let agree = plan.reference.family.as_ref().is_none_or(|family| family.agree);
     let common = common_events(&yours, &expected);
     let is_complete = matches!(end, End::Ended(Ok(())));
-    let why = match agree && (is_complete || common < yours.events.len()) {
-        true => reasons.at_divergence(&their_reasons, common),
-        false => reasons.last(),
+    let has_diverged = agree && (is_complete || common < yours.events.len());
+    let why = match end {
+        _ if has_diverged => reasons.at_divergence(&their_reasons, common),
+        End::Ended(_) => reasons.last(),
+        // A reason explains the case's result, but a panic may come from any line that the case reaches.
+        End::Panicked(_) => None,
     };
 
     let mut outcome = compare_runs(plan, None, &yours, end, Some(&expected), agree)?;
@@ -231,6 +234,8 @@ fn failing_case(yours: &Trace, expected: Option<&Trace>, end: &End) -> Case {
         (false, End::Ended(_), Some(event)) => Case::UpTo(event),
         (false, ..) => Case::Run,
         (true, End::Panicked(_), _) => Case::Row(vec![counted]),
+        // The discarded events may have come before the row or after it, so its count is unknown.
+        (true, ..) if discarded > 0 => Case::Run,
         (true, _, Some(row)) => Case::Row(vec![row]),
         // Try two rows, because a suite may check a rule before or after writing its row.
         (true, _, None) => Case::Row(vec![counted, counted.saturating_sub(1)]),

@@ -73,6 +73,7 @@ pub use reasons::why;
 pub use storm;
 pub use task::Task;
 use verdict::Outcome;
+pub use watchdog::unrecorded;
 
 use crate::args::{Arguments, Names};
 use crate::error::Error;
@@ -207,7 +208,7 @@ fn run(lab: &Lab) -> Result<ExitCode, Error> {
         own_tests,
         rows: &rows,
         task: task.as_ref(),
-        offers_quiz: may_offer_quiz && quiz_offer::make_once(lab, catalog, &rows),
+        offers_quiz: may_offer_quiz && quiz_offer::make_once(lab, catalog, &rows, &digests),
         filtered_out: exercises.len() - chosen.len(),
         seed: arguments.seed,
         seconds: begun.elapsed().as_secs_f64(),

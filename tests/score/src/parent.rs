@@ -12,7 +12,7 @@ use formats::report::Stars;
 use tempfile::NamedTempFile;
 use trace::Trace;
 
-use crate::captured_output::CapturedOutput;
+use crate::captured_output::{CapturedOutput, Case};
 use crate::child::{self, End, Job};
 use crate::compare::{self, Window};
 use crate::error::Error;
@@ -67,7 +67,7 @@ fn score(lab: &Lab, id: &str, options: &Options) -> Result<Outcome, Error> {
     let events = match first.report.end {
         Some(End::Scored(mut outcome)) => {
             if let Some(verdict) = verdict_of(&mut outcome).filter(|_| first.printed.any && !options.echo) {
-                verdict.printed = printed_in_case(lab, id, verdict)?;
+                (verdict.case, verdict.printed) = printed_in_case(lab, id, verdict)?;
             }
             return Ok(outcome);
         }
@@ -118,16 +118,17 @@ fn verdict_of(outcome: &mut Outcome) -> Option<&mut Verdict> {
     }
 }
 
-/// Repeats the run that failed, to find out what the answer prints during the failing case.
-fn printed_in_case(lab: &Lab, id: &str, verdict: &Verdict) -> Result<CapturedOutput, Error> {
-    for range in verdict.case.ranges() {
+/// Repeats the run that failed, to find out what the answer prints during the failing case. Also returns
+/// the part of the run that this output is from.
+fn printed_in_case(lab: &Lab, id: &str, verdict: &Verdict) -> Result<(Case, CapturedOutput), Error> {
+    for (part, range) in verdict.case.parts() {
         let job = Job { seed: verdict.seed, case: Some(range), ..Job::default() };
         let printed = attempt(lab, id, job, false)?.printed;
         if !printed.lines.is_empty() {
-            return Ok(printed);
+            return Ok((part, printed));
         }
     }
-    Ok(CapturedOutput { any: true, ..CapturedOutput::default() })
+    Ok((verdict.case.clone(), CapturedOutput { any: true, ..CapturedOutput::default() }))
 }
 
 /// The result of one child process.

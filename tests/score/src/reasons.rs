@@ -27,7 +27,7 @@ pub(crate) struct Reasons(Vec<(usize, &'static str)>);
 /// Gives the reason for the cases that follow in `trace`, up to the next reason or heading.
 ///
 /// It is one sentence, which says what would go wrong otherwise, or that Redis does this by convention. Call
-/// this before the answer runs, so that a panic has its reason too.
+/// this before the answer runs, so that a broken rule has its reason too.
 pub fn why(trace: &Trace, reason: &'static str) {
     REASONS.with_borrow_mut(|reasons| reasons.0.push((trace.events.len(), reason)));
 }

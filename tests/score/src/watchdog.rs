@@ -4,10 +4,12 @@
 //! together. The watchdog counts events instead: the lines of a trace, and the calls to a design. It stops an
 //! answer if the events cease, because then a call has not returned, or if one run has too many of them.
 
+use std::cell::Cell;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
 
 use serde::{Deserialize, Serialize};
+use trace::Trace;
 
 use crate::child::End;
 use crate::settings;
@@ -27,6 +29,11 @@ static RUNS: AtomicUsize = AtomicUsize::new(0);
 /// The number of events in the current run.
 static EVENTS: AtomicUsize = AtomicUsize::new(0);
 
+thread_local! {
+    /// Whether this thread is inside [`unrecorded`].
+    static IS_UNRECORDED: Cell<bool> = const { Cell::new(false) };
+}
+
 /// Why an answer was stopped.
 #[derive(Clone, Copy, Serialize, Deserialize)]
 pub(crate) enum Stop {
@@ -39,11 +46,24 @@ pub(crate) enum Stop {
 pub(crate) fn start_run() {
     RUNS.fetch_add(1, Relaxed);
     EVENTS.store(0, Relaxed);
+    // A panic may have ended the last run inside `unrecorded`.
+    IS_UNRECORDED.set(false);
 }
 
-/// Counts an event, and returns the new count.
-pub(crate) fn count_event() -> usize {
-    EVENTS.fetch_add(1, Relaxed) + 1
+/// Counts an event and returns the new count, unless the event is [`unrecorded`].
+pub(crate) fn count_event() -> Option<usize> {
+    (!IS_UNRECORDED.get()).then(|| EVENTS.fetch_add(1, Relaxed) + 1)
+}
+
+/// Runs a few quick `steps` with a trace that is then discarded. Their output counts as that of the next row.
+///
+/// A verdict finds a row's output, or an endless loop, by counting events. The events of any other temporary
+/// trace would shift that count.
+pub fn unrecorded<T>(steps: impl FnOnce(&mut Trace) -> T) -> T {
+    let was_unrecorded = IS_UNRECORDED.replace(true);
+    let result = steps(&mut Trace::default());
+    IS_UNRECORDED.set(was_unrecorded);
+    result
 }
 
 /// The number of events in the current run.

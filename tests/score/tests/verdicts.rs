@@ -43,6 +43,13 @@ fn twice(kind: &str, number: u64) -> u64 {
             eprintln!("that is {}", number + number);
             if number == 2 { 5 } else { number + number }
         }
+        // Prints just before the wrong row, as if the suite wrote two rows after one call.
+        "prints_earlier" => {
+            if number == 1 {
+                println!("twice of {number}?");
+            }
+            if number == 2 { 5 } else { number + number }
+        }
         "panics" => {
             println!("twice of {number}?");
             look_up([0, 2, 4], number)
@@ -101,6 +108,8 @@ fn table<const IS_SUBJECT: bool>(trace: &mut Trace) -> Result<(), Broken> {
         }
         trace.call(format!("twice {number}"), twice(&kind(IS_SUBJECT), number).to_string());
     }
+    // These events must not shift the search for the output of an earlier row.
+    score::unrecorded(|trace| trace.call("a hidden row", ""));
     Ok(())
 }
 
@@ -270,6 +279,7 @@ fn main() -> ExitCode {
         ("an_extra_is_named", "core", &["9.2"], 101),
         ("an_extra_is_half_written", "core", &[], 101),
         ("prints_in_every_case", "chatty", &[], 101),
+        ("prints_before_the_wrong_row", "prints_earlier", &["9.1"], 101),
         ("prints_without_capture", "chatty", &["--no-capture"], 101),
         ("known_mistake_on_a_short_screen", "squares", &[], 101),
         ("strays_into_an_exercise_that_is_not_needed", "strays", &[], 101),
@@ -314,6 +324,7 @@ fn main() -> ExitCode {
         .map(|&(name, kind, arguments, code)| Trial::test(name, move || screen(name, kind, arguments, code)))
         .collect();
     trials.push(Trial::test("the_quiz_is_offered_once", quiz_offer));
+    trials.push(Trial::test("a_pass_of_other_code_does_not_complete_the_core", outdated_pass));
     trials.push(Trial::test("the_learners_own_tests_run", own_tests));
     trials.push(Trial::test("paths_work_from_the_shells_folder", paths_from_the_shells_folder));
     trials.push(Trial::test("json_report", json_report));
@@ -453,6 +464,29 @@ fn quiz_offer() -> Result<(), Failed> {
     assert!(!offers("squares", &[])? && !offers("right", &["9.2"])?, "the core has not passed");
     assert!(offers("core", &["9.1", "9.2"])?);
     assert!(!offers("right", &[])?, "a second time");
+    Ok(())
+}
+
+fn outdated_pass() -> Result<(), Failed> {
+    let root = repository("")?;
+    let run = |id: &str, body: &str| -> Result<String, Failed> {
+        let code = format!("// <exercise 9.1>\n{body}\n// </exercise>\n");
+        fs::write(root.path().join("labs/lab-9-tiny/src/answer.rs"), code)?;
+        let history = root.path().join(formats::report::HISTORY);
+        let _ = fs::remove_file(history.join("lab-9.quiz-offered"));
+
+        let mut command = command("right")?;
+        command.env("INSTA_WORKSPACE_ROOT", root.path()).env("SCORE_HISTORY", history);
+        Ok(String::from_utf8(command.env_remove("SCORE_JSON").arg(id).output()?.stdout)?)
+    };
+    for (id, body, claim) in [
+        ("9.1", "2 * number", Some("The core exercises pass.")),
+        ("9.2", "2 * number", Some("Each core exercise passed when it was last scored.")),
+        ("9.2", "todo!()", None),
+    ] {
+        let screen = run(id, body)?;
+        assert!(claim.map_or(!screen.contains("quiz"), |claim| screen.contains(claim)), "{screen}");
+    }
     Ok(())
 }
 

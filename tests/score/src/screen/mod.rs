@@ -119,7 +119,11 @@ impl Screen<'_> {
         }
         if self.offers_quiz {
             let quiz = format!("cargo workbook quiz {}", self.lab);
-            let _ = writeln!(out, "  The core exercises pass. Check your understanding:  {}\n", quiz.bold());
+            let result = match self.core() {
+                Some(_) => "The core exercises pass.",
+                None => "Each core exercise passed when it was last scored.",
+            };
+            let _ = writeln!(out, "  {result} Check your understanding:  {}\n", quiz.bold());
         }
         let mut out = terminal::fit(&out, Some(self.columns));
         if self.height.is_some() {

@@ -18,6 +18,9 @@ const MAX_DESIGN_ROWS: usize = 86;
 /// The most lines of context that an exercise's verdict can have.
 const MAX_CONTEXT: usize = 18;
 
+/// The most lines of output from before the failing row. The rest probably belongs to other cases.
+const MAX_EARLIER_OUTPUT: usize = 4;
+
 /// Longer lines of a timeline are truncated, so that the screen stays readable.
 const WIDEST: usize = 150;
 
@@ -72,7 +75,6 @@ impl Screen<'_> {
         layout: Layout,
         context: usize,
     ) {
-        let rule = if verdict.rule.is_empty() { &exercise.rule } else { &verdict.rule };
         let mut heading = format!("{} {}", exercise.id, exercise.display_title());
         let mut section = exercise.chapter.clone();
         if let Some(stage) = &verdict.stage {
@@ -89,25 +91,11 @@ impl Screen<'_> {
             let names = stage.passed.join(", ");
             self.paragraph(out, "Passed", &names.green().to_string(), &names);
         }
-        if !rule.is_empty() {
-            let name = if self.is_task(exercise) { "Promise" } else { "Rule" };
-            self.paragraph(out, name, &rule.bold().to_string(), rule);
-        }
-        out.push('\n');
-        indented(out, "  ", &self.folder.convert(&verdict.happened));
-        let limit = match layout {
-            Layout::Full if self.is_task(exercise) => context,
-            Layout::Full => 12,
-            Layout::Compact(_) => context.clamp(3, 12),
-        };
-        verdict.details.iter().take(limit).for_each(|detail| indented(out, "      ", &cut(detail)));
         let is_full_design = layout == Layout::Full && self.is_task(exercise);
-        if is_full_design && verdict.details.len() > limit {
-            indented(out, "      ", &format!("… the rest: cargo workbook show {}", exercise.id));
-        }
-        if !verdict.backtrace.is_empty() {
-            indented(out, "  ", "Backtrace of your code, innermost call first:");
-            verdict.backtrace.iter().for_each(|frame| indented(out, "      ", &self.folder.convert(frame)));
+        // A design's timeline is longer than a screen, so anything above it would scroll away.
+        let ends_with_failure = is_full_design && !verdict.timeline.is_empty();
+        if !ends_with_failure {
+            self.failure(out, exercise, verdict, layout, context);
         }
         if verdict.diverged_earlier {
             indented(out, "  ", "Before that, your run had already diverged from the reference's run:");
@@ -177,6 +165,43 @@ impl Screen<'_> {
             field(out, "Hint", &format!("cargo workbook hint {}", exercise.id));
         }
         out.push('\n');
+        if ends_with_failure {
+            self.failure(out, exercise, verdict, layout, context);
+            out.push('\n');
+        }
+    }
+
+    /// Prints the broken rule, and what happened.
+    fn failure(
+        &self,
+        out: &mut String,
+        exercise: &Exercise,
+        verdict: &Verdict,
+        layout: Layout,
+        context: usize,
+    ) {
+        let rule = if verdict.rule.is_empty() { &exercise.rule } else { &verdict.rule };
+        if !rule.is_empty() {
+            let name = if self.is_task(exercise) { "Promise" } else { "Rule" };
+            self.paragraph(out, name, &rule.bold().to_string(), rule);
+        }
+        if !out.ends_with("\n\n") {
+            out.push('\n');
+        }
+        indented(out, "  ", &self.folder.convert(&verdict.happened));
+        let limit = match layout {
+            Layout::Full if self.is_task(exercise) => context,
+            Layout::Full => 12,
+            Layout::Compact(_) => context.clamp(3, 12),
+        };
+        verdict.details.iter().take(limit).for_each(|detail| indented(out, "      ", &cut(detail)));
+        if layout == Layout::Full && self.is_task(exercise) && verdict.details.len() > limit {
+            indented(out, "      ", &format!("… the rest: cargo workbook show {}", exercise.id));
+        }
+        if !verdict.backtrace.is_empty() {
+            indented(out, "  ", "Backtrace of your code, innermost call first:");
+            verdict.backtrace.iter().for_each(|frame| indented(out, "      ", &self.folder.convert(frame)));
+        }
     }
 
     pub(super) fn warn_of_nondeterminism(&self, out: &mut String, verdict: &Verdict) {
@@ -289,7 +314,13 @@ fn without_padding(timeline: &Timeline, width: usize) -> Timeline {
 /// Shows the last `limit` lines that the answer printed in the failing case.
 fn printed(out: &mut String, verdict: &Verdict, limit: usize) {
     let printed = &verdict.printed;
-    let scope = if matches!(verdict.case, Case::Row(_)) { "in this case" } else { "in this run" };
+    let (scope, limit) = match verdict.case {
+        Case::Run => ("in this run", limit),
+        Case::UpTo(_) => ("up to here", limit),
+        Case::Row(_) if printed.lines.is_empty() => ("up to here", limit),
+        Case::Row(_) => ("in this case", limit),
+        Case::Before(_) => ("up to the previous row", limit.min(MAX_EARLIER_OUTPUT)),
+    };
     let heading = match printed.lines.len() {
         0 if printed.any => format!("Your code printed nothing {scope}"),
         0 => return,
