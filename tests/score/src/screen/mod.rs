@@ -161,11 +161,13 @@ impl Screen<'_> {
         }
     }
 
-    /// The number of passing core exercises, and their total. `None` unless all of them were scored.
+    /// The number of passing core exercises, and their total. `None` unless all of them were scored, with
+    /// all their scenarios.
     fn core(&self) -> Option<(usize, usize)> {
         let all = self.catalog.exercises.iter().filter(|exercise| exercise.core).count();
         let scored = || self.rows.iter().filter(|row| row.exercise.core);
-        (all > 0 && scored().count() == all).then(|| (scored().filter(|row| passed(row)).count(), all))
+        let is_complete = all > 0 && scored().count() == all && self.seed.is_none();
+        is_complete.then(|| (scored().filter(|row| passed(row)).count(), all))
     }
 
     fn header(&self, out: &mut String) {
