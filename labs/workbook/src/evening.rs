@@ -14,7 +14,7 @@ use crate::repo::{Lab, Repo};
 use crate::scoring;
 
 /// The exercises in the order of `book/src/evening.md`. A test compares them with that page.
-const ROUTE: [&str; 5] = ["2.3", "4.7", "5.1", "5.2", "6.5"];
+pub(crate) const ROUTE: [&str; 5] = ["2.3", "4.7", "5.1", "5.2", "6.5"];
 
 /// The position of a learner who has written nothing but exercises of the route.
 pub(crate) struct Evening {

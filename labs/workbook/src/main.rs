@@ -175,6 +175,9 @@ enum Task {
         /// The labs, such as 2 5 (default: the labs on the book's main path)
         #[arg(value_parser = lab_name::lab)]
         labs: Vec<u32>,
+        /// Run the background build of `start`
+        #[arg(long, hide = true, conflicts_with = "labs")]
+        ahead: bool,
     },
     /// Run a command until standard input closes
     #[command(hide = true, name = "tend")]
@@ -288,7 +291,8 @@ fn run(repo: &Repo, task: Option<Task>) -> Result<bool> {
         Some(Task::Drill(options)) => nodes::drill::run(repo, &options),
         Some(Task::Riddle(options)) => nodes::riddle::run(repo, &options),
         Some(Task::Cluster(task)) => nodes::cluster::run(repo, &task).map(done),
-        Some(Task::Prepare { labs }) => nodes::prepare::prepare(repo, &labs).map(done),
+        Some(Task::Prepare { ahead: true, .. }) => nodes::build_ahead::run(repo).map(done),
+        Some(Task::Prepare { labs, .. }) => nodes::prepare::prepare(repo, &labs).map(done),
         Some(Task::Supervise { command }) => nodes::start::supervise(&command),
         Some(Task::Author(task)) => author::run(repo, &task),
     }

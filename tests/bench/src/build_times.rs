@@ -64,22 +64,53 @@ fn measure(clone: &mut FreshClone<'_>, group: Group, port: u16) -> Result<()> {
             clone.finish("cargo test -p lab-1", "`cargo test -p lab-1`, first score")?;
             clone.finish("cargo test -p lab-10", "then `cargo test -p lab-10`")?;
         }
-        Group::Start => {
-            let mut start = clone.start(&format!("cargo workbook start --port {port} --book-port {book}"))?;
-            wait_for(&mut start, || has_page(book))?;
-            let page = clone.began.elapsed().as_secs();
-            let is_up = |reply| format!("{reply:?}").contains("cluster_state:ok");
-            wait_for(&mut start, || ask(port, "CLUSTER INFO").is_some_and(is_up))?;
-            // This closes its standard input, which stops it.
-            start.wait()?;
-            clone.record(&format!("`cargo workbook start`, nodes (book after {page} s)"));
-            for (lab, row) in [(1, "then the first `drill`"), (2, "then a drill with another lab")] {
-                clone.finish(&format!("cargo workbook drill {lab} --port {port}"), row)?;
-            }
-        }
+        Group::Start => measure_start(clone, port, book)?,
         Group::Test => clone.finish("cargo test", "`cargo test`")?,
     }
     Ok(())
+}
+
+/// Measures `start`, and then the first score and the first drill twice: cold, and after `start` has built
+/// ahead.
+fn measure_start(clone: &mut FreshClone<'_>, port: u16, book: u16) -> Result<()> {
+    let line = format!("cargo workbook start --port {port} --book-port {book}");
+    let mut start = clone.start(&line)?;
+    wait_for(&mut start, || has_page(book))?;
+    let page = clone.began.elapsed().as_secs();
+    let is_up = |reply| format!("{reply:?}").contains("cluster_state:ok");
+    wait_for(&mut start, || ask(port, "CLUSTER INFO").is_some_and(is_up))?;
+    // This closes its standard input, which stops it before it builds ahead.
+    start.wait()?;
+    clone.record(&format!("`cargo workbook start`, nodes (book after {page} s)"));
+
+    // Both measurements begin with this build, which saves a second clone.
+    clone.run(&["cp", "-a", "target", "target-of-start"])?;
+    measure_first_results(clone, port, "cold")?;
+    clone.finish(&format!("cargo workbook drill 2 --port {port}"), "then a drill with another lab")?;
+    clone.run(&["rm", "-r", "target"])?;
+    clone.run(&["mv", "target-of-start", "target"])?;
+    clone.run(&["git", "checkout", "--quiet", "labs"])?;
+
+    let mut start = clone.start(&line)?;
+    wait_for(&mut start, || clone.output().contains("Ctrl-C stops"))?;
+    clone.began = wait::now();
+    // An older commit does not build ahead. In the others, this program is the last result.
+    if clone.output().contains("in the background") {
+        wait_for(&mut start, || clone.folder.path().join("target/cluster/bin/ha-cli").exists())?;
+    }
+    start.wait()?;
+    clone.record("`start` builds ahead");
+    measure_first_results(clone, port, "after `start`")
+}
+
+/// Edits the evening's labs, as its reader does, and measures the first score and the first drill.
+fn measure_first_results(clone: &mut FreshClone<'_>, port: u16, state: &str) -> Result<()> {
+    for lab in ["lab-2-offsets", "lab-4-watching", "lab-5-failover", "lab-6-sharding"] {
+        let library = clone.folder.path().join("labs").join(lab).join("src/lib.rs");
+        writeln!(File::options().append(true).open(library)?, "\nconst _EDITED: bool = true;")?;
+    }
+    clone.finish("cargo test -p lab-2 -- 2.3", &format!("the first score, {state}"))?;
+    clone.finish(&format!("cargo workbook drill 1 --port {port}"), &format!("the first drill, {state}"))
 }
 
 /// A clone in a temporary folder, with the clocks of its current command.
@@ -102,10 +133,16 @@ impl<'a> FreshClone<'a> {
             &["cargo", "fetch", "--quiet"],
         ];
         for step in steps {
-            let status = Command::new(step[0]).args(&step[1..]).current_dir(&clone.folder).status()?;
-            ensure!(status.success(), "`{}` failed", step.join(" "));
+            clone.run(step)?;
         }
         Ok(clone)
+    }
+
+    /// Runs a command that is not measured.
+    fn run(&self, words: &[&str]) -> Result<()> {
+        let status = Command::new(words[0]).args(&words[1..]).current_dir(&self.folder).status()?;
+        ensure!(status.success(), "`{}` failed", words.join(" "));
+        Ok(())
     }
 
     fn start(&mut self, line: &str) -> Result<Child> {

@@ -4,6 +4,8 @@ mod action_log;
 mod advice;
 mod availability;
 pub(crate) mod book_server;
+#[cfg_attr(windows, path = "build_ahead_windows.rs")]
+pub(crate) mod build_ahead;
 pub(crate) mod build_progress;
 mod client;
 pub(crate) mod cluster;
@@ -43,6 +45,7 @@ use std::fs::{self, File};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command};
+use std::sync::mpsc::Sender;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
@@ -146,6 +149,14 @@ fn now() -> Instant {
 fn pause() {
     #[expect(clippy::disallowed_methods, reason = "waiting for another process, in steps; not a test")]
     std::thread::sleep(PAUSE);
+}
+
+/// Sends a message when standard input closes.
+fn send_at_end_of_input(sender: Sender<()>) {
+    std::thread::spawn(move || {
+        end_of_input();
+        sender.send(())
+    });
 }
 
 /// Reads and discards standard input until it closes.

@@ -14,21 +14,12 @@ use crate::scoring::cargo;
 pub(crate) fn prepare(repo: &Repo, labs: &[u32]) -> Result<()> {
     let labs = chosen(repo, labs)?;
     say!("\n  This takes a few minutes the first time. Anything already built is skipped.\n");
-    let run = |arguments: &[&str]| {
-        let mut command = cargo();
-        command.current_dir(&repo.root).args(arguments);
-        command
-    };
-    ensure!(run(&["fetch", "--locked"]).status()?.success(), "the crates could not be fetched");
+    let fetch = cargo().current_dir(&repo.root).args(["fetch", "--locked"]).status()?;
+    ensure!(fetch.success(), "the crates could not be fetched");
     book_server::english_server(repo)?;
-    programs::build_reference(repo)?;
-    // Drills, riddles and `--without` share this build for all labs.
-    programs::build_mine(repo, &[], &[])?;
+    build_nodes(repo)?;
     for lab in &labs {
-        // Build each lab separately, as learners do: a joint build may enable different features.
-        let tests = run(&["test", "--package", &lab.package(), "--no-run"]);
-        follow(tests, &format!("the tests of lab {}", lab.id))?;
-        rebuild::check(repo, lab)?;
+        build_tests(repo, lab)?;
     }
     let labs: Vec<String> = labs.iter().map(|lab| lab.id.to_string()).collect();
     say!(
@@ -36,6 +27,22 @@ pub(crate) fn prepare(repo: &Repo, labs: &[u32]) -> Result<()> {
         labs.join(", ")
     );
     Ok(())
+}
+
+/// Builds the reference nodes, and the nodes that drills, riddles and `--without` share for all labs.
+pub(super) fn build_nodes(repo: &Repo) -> Result<()> {
+    programs::build_reference(repo)?;
+    programs::build_mine(repo, &[], &[]).map(drop)
+}
+
+/// Builds what `cargo test` needs for one lab. A joint build of several labs may enable different features.
+pub(super) fn build_tests(repo: &Repo, lab: &Lab) -> Result<()> {
+    // Unlike `cargo test --no-run`, this finishes the dependencies even if the lab does not compile.
+    let mut command = cargo();
+    command.current_dir(&repo.root).args(["build", "--profile=test", "--tests", "--keep-going"]);
+    command.args(["--package", &lab.package()]);
+    follow(command, &format!("the tests of lab {}", lab.id))?;
+    rebuild::check(repo, lab)
 }
 
 fn chosen<'a>(repo: &'a Repo, labs: &[u32]) -> Result<Vec<&'a Lab>> {

@@ -9,9 +9,9 @@
 use std::fs::File;
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
-use std::sync::mpsc::{self, Receiver, RecvTimeoutError, Sender};
+use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
 use std::time::Duration;
-use std::{env, fs, thread};
+use std::{env, fs};
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use clap::Args;
@@ -19,12 +19,13 @@ use colored::Colorize;
 use terminal::say;
 
 use super::book_server::{self, BookServer, ENGLISH};
+use super::build_ahead::BuildAhead;
 use super::programs::{self, Programs};
 use super::section_servers::SectionServers;
 use super::shape::{Node, Plan, Shape, UpOptions};
 use super::{
-    EXIT_WITH_PARENT, advice, cluster, command, discovery, end_of_input, locks, log_path, log_tail,
-    nodes_folder, ports, storage, wait_until, wait_until_ready,
+    EXIT_WITH_PARENT, advice, cluster, command, discovery, locks, log_path, log_tail, nodes_folder, ports,
+    send_at_end_of_input, storage, wait_until, wait_until_ready,
 };
 use crate::repo::Repo;
 
@@ -79,6 +80,16 @@ pub(crate) struct Options {
     /// The language of the book: en, or zh-CN for Chinese beside English
     #[arg(long, default_value = ENGLISH)]
     language: String,
+    /// Do not build the evening's tests and the drills in the background
+    #[arg(long)]
+    no_build_ahead: bool,
+}
+
+/// What the options ask for.
+struct Setup {
+    plan: Plan,
+    book: BookServer,
+    builds_ahead: bool,
 }
 
 /// Serves the book and runs the nodes, by default a cluster of six.
@@ -87,6 +98,7 @@ pub(crate) fn start(repo: &Repo, options: &Options) -> Result<()> {
     let translation = book_server::translation(repo, &options.language)?;
     let lock = locks::nodes(repo)?;
     let book = BookServer { port: ports::for_book(repo, options.book_port)?, translation };
+    let setup = Setup { plan, book, builds_ahead: !options.no_build_ahead };
     let (stop, stopped) = mpsc::channel();
     // A parent program cannot press Ctrl-C, so it closes standard input instead.
     if env::var(EXIT_WITH_PARENT).is_ok_and(|value| value == "1") {
@@ -98,7 +110,7 @@ pub(crate) fn start(repo: &Repo, options: &Options) -> Result<()> {
     .context("cannot listen for Ctrl-C")?;
     let mut processes = Processes::default();
     let mut has_nodes = false;
-    let served = serve(repo, &plan, &book, lock, &mut processes, &mut has_nodes, &stopped);
+    let served = serve(repo, &setup, lock, &mut processes, &mut has_nodes, &stopped);
     let was_stopped = served.is_ok() || stopped.try_recv().is_ok();
     if was_stopped {
         say!("\n  Stopping {}the book.", if has_nodes { "the nodes and " } else { "" });
@@ -121,13 +133,13 @@ pub(crate) fn start(repo: &Repo, options: &Options) -> Result<()> {
 /// the nodes are ready, and releases `lock` then or when they have failed.
 fn serve(
     repo: &Repo,
-    plan: &Plan,
-    book: &BookServer,
+    setup: &Setup,
     lock: File,
     processes: &mut Processes,
     has_nodes: &mut bool,
     stopped: &Receiver<()>,
 ) -> Result<()> {
+    let Setup { plan, book, builds_ahead } = setup;
     say!("\n  Starting the book, then {}.", plan.describe());
     say!("  Missing parts are built first.\n");
     processes.0.push(serve_book(repo, book)?);
@@ -136,11 +148,15 @@ fn serve(
         return Ok(());
     }
     say!("  {}   {}   the nodes start while you read", "Read".bold(), book.url());
+    let mut build_ahead = None;
     match start_nodes(repo, plan) {
         Ok(mut nodes) => {
             processes.0.append(&mut nodes.0);
             *has_nodes = true;
-            greet(repo, plan, book);
+            if *builds_ahead {
+                build_ahead = BuildAhead::start(repo);
+            }
+            greet(repo, plan, book, build_ahead.is_some());
         }
         // Ctrl-C also ends the build and the nodes, perhaps before our handler has run.
         Err(_) if stopped.recv_timeout(POLL_INTERVAL).is_ok() => return Ok(()),
@@ -151,6 +167,9 @@ fn serve(
         match stopped.recv_timeout(POLL_INTERVAL) {
             Ok(()) | Err(RecvTimeoutError::Disconnected) => return Ok(()),
             Err(RecvTimeoutError::Timeout) => {}
+        }
+        if let Some(build_ahead) = &mut build_ahead {
+            build_ahead.resume();
         }
         // If another command is stopping the nodes, let it finish, so that they are reported together.
         if processes.0.iter_mut().any(Process::has_exited)
@@ -279,7 +298,7 @@ fn report_ended(processes: &mut Processes) -> Result<()> {
     error.map_or(Ok(()), Err)
 }
 
-fn greet(repo: &Repo, plan: &Plan, book: &BookServer) {
+fn greet(repo: &Repo, plan: &Plan, book: &BookServer, builds_ahead: bool) {
     let first = plan.port;
     let nodes = plan.nodes();
     let flag = if nodes[0].in_cluster { "-c " } else { "" };
@@ -302,6 +321,11 @@ fn greet(repo: &Repo, plan: &Plan, book: &BookServer) {
     say!("      cargo test -p lab-1\n");
     say!("  {}", described(plan, last));
     print!("{}", storage::warning(plan));
+    if builds_ahead {
+        say!(
+            "  While you read, the evening's labs and the drills are built in the background, at low priority."
+        );
+    }
     say!(
         "  Logs are in {}. Ctrl-C stops the book and these nodes, and deletes their data.",
         nodes_folder(repo).display()
@@ -352,11 +376,4 @@ pub(crate) fn supervise(args: &[String]) -> Result<bool> {
             return Ok(true);
         }
     }
-}
-
-fn send_at_end_of_input(sender: Sender<()>) {
-    thread::spawn(move || {
-        end_of_input();
-        sender.send(())
-    });
 }

@@ -6,6 +6,7 @@
 #![cfg(target_os = "linux")]
 
 mod advice;
+mod build_ahead;
 mod cluster;
 mod discovery;
 mod drill;

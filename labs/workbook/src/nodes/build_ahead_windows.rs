@@ -1,0 +1,19 @@
+//! On Windows, `start` does not build ahead: it could not see the commands to which the build must give way.
+
+use anyhow::{Result, bail};
+
+use crate::repo::Repo;
+
+pub(super) enum BuildAhead {}
+
+impl BuildAhead {
+    pub(super) fn start(_: &Repo) -> Option<BuildAhead> {
+        None
+    }
+
+    pub(super) fn resume(&mut self) {}
+}
+
+pub(crate) fn run(_: &Repo) -> Result<()> {
+    bail!("building ahead works on macOS and Linux. On Windows, use WSL")
+}
