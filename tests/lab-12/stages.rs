@@ -8,6 +8,10 @@ use score::{Check, EdgeCase, Failure, Stage};
 /// A command such as `go run .` builds the program in the first stage, which may take this many timeouts.
 const BUILD_TIMEOUTS: u32 = 12;
 
+/// This is shown among the messages, because a failure's detail must be the same in every language.
+const BUFFERING_ADVICE: &str =
+    "(Nothing arrived on standard output. If you print there, flush each line. Log to standard error.)";
+
 pub(super) fn check(program: Program, binary: Option<&str>, stages: &'static [peers::Stage]) -> Check {
     // Cargo starts a test in its package's folder. `author mistakes` starts it in another one, whose setting
     // names a patched program.
@@ -16,11 +20,19 @@ pub(super) fn check(program: Program, binary: Option<&str>, stages: &'static [pe
     let starter = (setting == Ok(None)).then(|| program.starter(""));
     let stages = setting.map(|command| {
         let mut may_build = command.is_some();
+        let may_buffer = command.as_ref().is_some_and(|command| may_buffer(program, &command[0]));
         let command = command.unwrap_or_else(|| vec![binary.map_or_else(|| program.binary(), String::from)]);
-        let adapt = |stage| adapted(program, stage, &command, &directory, std::mem::take(&mut may_build));
+        let adapt =
+            |stage| adapted(program, stage, &command, &directory, std::mem::take(&mut may_build), may_buffer);
         stages.iter().map(adapt).collect()
     });
     Check::program(program.id, score::Program { starter, stages })
+}
+
+/// Whether a command's output may stay in its buffer. `peers` turns off Python's, except for the client.
+fn may_buffer(exercise: Program, executable: &str) -> bool {
+    let name = Path::new(executable).file_name().unwrap_or_default().to_string_lossy();
+    exercise == programs::CLIENT || !name.starts_with("python")
 }
 
 fn adapted(
@@ -29,6 +41,7 @@ fn adapted(
     command: &[String],
     directory: &Path,
     may_build: bool,
+    may_buffer: bool,
 ) -> Stage {
     let adapt = |play: fn(&peers::Run) -> peers::Result, start_timeouts: u32| {
         let (command, directory) = (command.to_vec(), directory.to_path_buf());
@@ -36,7 +49,10 @@ fn adapted(
             let (command, directory) = (command.clone(), directory.clone());
             let program =
                 peers::Program { command, directory, timeout, start_timeout: start_timeouts * timeout };
-            let peers::Failure { detail, messages, output } = program.judge(play)?;
+            let peers::Failure { detail, mut messages, output, may_have_buffered } = program.judge(play)?;
+            if may_buffer && may_have_buffered {
+                messages.push(BUFFERING_ADVICE.into());
+            }
             let routine = routine(exercise, &format!("{} {detail}", stage.rule));
             Some(Failure { detail, messages, routine, output })
         })
@@ -51,9 +67,9 @@ fn adapted(
 }
 
 /// One round of a sentinel fills the screen, and would hide the votes. So a verdict shows pings and hellos
-/// only if it is about them.
+/// only if it is about them, or about the encoding of any message.
 fn routine(exercise: Program, verdict: &str) -> Vec<&'static str> {
-    let is_about = |words: [&str; 2]| words.iter().any(|word| verdict.contains(word));
+    let is_about = |words: [&str; 2]| words.iter().chain(&["RESP"]).any(|word| verdict.contains(word));
     let mut texts = Vec::new();
     if exercise == programs::SENTINEL && !is_about(["PING", "ping"]) {
         texts.extend([": PING", ": +PONG"]);

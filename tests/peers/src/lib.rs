@@ -18,6 +18,7 @@ mod process;
 pub mod replica;
 mod run;
 pub mod sentinel;
+mod unfinished;
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -65,7 +66,7 @@ pub struct Program {
 }
 
 /// Why a stage has failed.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct Failure {
     /// What the program has done wrong.
     pub detail: String,
@@ -73,6 +74,8 @@ pub struct Failure {
     pub messages: Vec<String>,
     /// The last lines that the program has printed.
     pub output: Vec<String>,
+    /// Whether the test has stopped the program before anything arrived on its standard output.
+    pub may_have_buffered: bool,
 }
 
 impl Program {
@@ -80,7 +83,7 @@ impl Program {
     pub fn judge(&self, play: impl FnOnce(&Run) -> Result) -> Option<Failure> {
         match Run::new(self) {
             Ok(run) => run.finish(play(&run)),
-            Err(detail) => Some(Failure { detail, messages: Vec::new(), output: Vec::new() }),
+            Err(detail) => Some(Failure { detail, ..Failure::default() }),
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::io::{ErrorKind, Read, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
@@ -10,12 +10,17 @@ use std::time::Duration;
 use kit::Frame;
 use socket2::SockRef;
 
+use crate::clock::running_time;
 use crate::run::POLL;
+use crate::unfinished::Unfinished;
 use crate::{Result, Run};
 
 /// Limits what a faulty program can make a peer hold: bytes of one frame, and open connections.
 const MAX_INPUT: usize = 4 << 20;
 const MAX_CONNECTIONS: usize = 64;
+
+/// How long a read waits. A message that takes longer to arrive counts as unfinished until it is complete.
+const MOMENT: Duration = POLL.saturating_mul(5);
 
 /// A connection between a peer and the program. A clone may write while another thread reads.
 #[derive(Clone)]
@@ -23,6 +28,9 @@ pub struct Conn(Arc<Socket>);
 
 struct Socket {
     run: Run,
+    id: usize,
+    /// How often the program had been killed when this connection was opened.
+    kills: usize,
     peer: String,
     /// The peer, as a sentence names it.
     receiver: String,
@@ -99,14 +107,27 @@ impl Drop for Listener {
 
 impl Conn {
     fn new(run: &Run, peer: &str, stream: TcpStream) -> Conn {
+        static NEXT_ID: AtomicUsize = AtomicUsize::new(0);
+
         run.record_start();
         // These fail only if the connection has been closed already.
         let _ = stream.set_nodelay(true);
-        let _ = stream.set_read_timeout(Some(5 * POLL));
+        let _ = stream.set_read_timeout(Some(MOMENT));
         let _ = stream.set_write_timeout(Some(run.program().timeout));
         let (input, writing, is_closed) = Default::default();
         let (peer, receiver) = (peer.into(), receiver(peer));
-        Conn(Arc::new(Socket { run: run.clone(), peer, receiver, stream, input, writing, is_closed }))
+        let (id, kills) = (NEXT_ID.fetch_add(1, Ordering::Relaxed), run.kills());
+        Conn(Arc::new(Socket {
+            run: run.clone(),
+            id,
+            kills,
+            peer,
+            receiver,
+            stream,
+            input,
+            writing,
+            is_closed,
+        }))
     }
 
     /// Whether either side has closed the connection. The program's close is noticed only by reading.
@@ -129,9 +150,19 @@ impl Conn {
 
     /// Closes the connection.
     pub fn close(&self) {
-        if !self.0.is_closed.swap(true, Ordering::SeqCst) {
+        // The program cannot be blamed for a message that the peer has cut short.
+        if self.shut_down() {
+            self.set_unfinished(None);
+        }
+    }
+
+    /// Returns whether the connection was open.
+    fn shut_down(&self) -> bool {
+        let was_open = !self.0.is_closed.swap(true, Ordering::SeqCst);
+        if was_open {
             let _ = self.0.stream.shutdown(Shutdown::Both);
         }
+        was_open
     }
 
     /// Ends the connection with a TCP reset, which the program sees as an error instead of the end of its
@@ -139,6 +170,7 @@ impl Conn {
     pub fn reset(&self) {
         let _ = SockRef::from(&self.0.stream).set_linger(Some(Duration::ZERO));
         self.0.is_closed.store(true, Ordering::SeqCst);
+        self.set_unfinished(None);
     }
 
     /// Sends a frame.
@@ -201,7 +233,9 @@ impl Conn {
     /// Waits for the program's next frame. If none comes, the run fails with the detail `otherwise`.
     pub fn read_frame(&self, otherwise: &str) -> Result<Frame> {
         self.0.run.wait_for(otherwise, || match self.poll_frame(false)? {
-            None if self.is_closed() => Err(format!("{otherwise} It has closed the connection.")),
+            None if self.is_closed() => {
+                Err(self.0.run.unfinished_or(&format!("{otherwise} It has closed the connection.")))
+            }
             frame => Ok(frame),
         })
     }
@@ -211,6 +245,7 @@ impl Conn {
     fn poll_frame(&self, skips_empty_lines: bool) -> Result<Option<Frame>> {
         let Socket { run, peer, receiver, input, .. } = &*self.0;
         let mut input = input.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut began = None;
         loop {
             while skips_empty_lines && let [b'\n', ..] | [b'\r', b'\n', ..] = input[..] {
                 input.remove(0);
@@ -218,11 +253,21 @@ impl Conn {
             match Frame::decode(&input) {
                 Ok(Some((frame, length))) if input[..length].ends_with(b"\r\n") => {
                     input.drain(..length);
+                    self.set_unfinished(None);
                     run.record(&format!("you → {peer}: {}", show(&frame)));
                     return Ok(Some(frame));
                 }
-                Ok(None) if input.len() < MAX_INPUT => {}
+                Ok(None) if input.is_empty() => {}
+                Ok(None) if input.len() < MAX_INPUT => {
+                    // If a length is far too large, later messages become part of this one, and the input
+                    // may never stop.
+                    let began = *began.get_or_insert_with(running_time);
+                    if running_time() - began > MOMENT {
+                        self.record_unfinished(&input);
+                    }
+                }
                 _ => {
+                    self.set_unfinished(None);
                     run.record(&format!("you → {peer}: {}", input.escape_ascii()));
                     return Err(run.fail(format!(
                         "What your program sends to {receiver} is not valid RESP. Each line must end with \\r\\n, \
@@ -244,10 +289,24 @@ impl Conn {
                 input.extend_from_slice(&buffer[..count]);
                 return true;
             }
-            Err(ErrorKind::WouldBlock | ErrorKind::TimedOut | ErrorKind::Interrupted) => {}
-            Ok(0) | Err(_) => self.close(),
+            Err(ErrorKind::Interrupted) => {}
+            Err(ErrorKind::WouldBlock | ErrorKind::TimedOut) => self.record_unfinished(input),
+            Ok(0) | Err(_) => {
+                self.record_unfinished(input);
+                self.shut_down();
+            }
         }
         false
+    }
+
+    fn record_unfinished(&self, input: &[u8]) {
+        if !self.is_closed() && !input.trim_ascii().is_empty() {
+            self.set_unfinished(Some(Unfinished::new(&self.0.peer, &self.0.receiver, input)));
+        }
+    }
+
+    fn set_unfinished(&self, message: Option<Unfinished>) {
+        self.0.run.set_unfinished(self.0.id, self.0.kills, message);
     }
 }
 

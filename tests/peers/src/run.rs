@@ -1,6 +1,6 @@
 //! One run of a stage: its record of messages, its first error, and waiting.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::path::Path;
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::thread;
@@ -9,12 +9,16 @@ use std::time::Duration;
 use tempfile::TempDir;
 
 use crate::clock::running_time;
+use crate::unfinished::Unfinished;
 use crate::{Failure, Program, Result, ports};
 
 /// How many messages and how many lines of output are kept, and how many characters of each. The messages
 /// must reach back beyond the pings of a whole timeout.
 const MAX_LINES: usize = 20_000;
 const MAX_CHARS: usize = 200;
+
+/// How many unfinished messages a verdict shows. A sentinel makes the same mistake with each of its peers.
+const MAX_UNFINISHED: usize = 2;
 
 /// How many parts of a stage may be waiting for their program to start.
 const MAX_STARTING: usize = 3;
@@ -44,6 +48,14 @@ struct State {
     output: VecDeque<String>,
     /// The lines of `output` that went to standard error.
     stderr: VecDeque<String>,
+    has_stdout: bool,
+    /// The end of standard output, if that is not a newline.
+    unfinished_line: Option<String>,
+    may_have_buffered: bool,
+    /// The message that is unfinished on each connection, by the connection's ID.
+    unfinished: BTreeMap<usize, Unfinished>,
+    /// How often the test has killed the program.
+    kills: usize,
     has_started: bool,
     error: Option<String>,
     is_over: bool,
@@ -111,7 +123,63 @@ impl Run {
         push_line(&mut state.output, line);
         if is_stderr {
             push_line(&mut state.stderr, line);
+        } else {
+            state.has_stdout = true;
         }
+    }
+
+    pub(crate) fn has_stdout(&self) -> bool {
+        self.state().has_stdout
+    }
+
+    /// Records that standard output has ended with `line`, and without a newline.
+    pub(crate) fn record_unfinished_line(&self, line: &str) {
+        self.state().unfinished_line = Some(line.into());
+    }
+
+    /// Adds to a failed wait for a line that the program has printed one, but without its newline.
+    pub(crate) fn report_unfinished_line(&self) {
+        let state = &mut *self.state();
+        if let (Some(line), Some(error)) = (&state.unfinished_line, &mut state.error) {
+            *error = "Your program's line on standard output is unfinished. It does not end with \\n.".into();
+            push_line(&mut state.messages, &format!("you → stdout: (unfinished) {line}"));
+        }
+    }
+
+    /// Records that the test is about to stop the program, which may be running still.
+    pub(crate) fn record_kill(&self, is_running: bool) {
+        let mut state = self.state();
+        state.kills += 1;
+        state.may_have_buffered = is_running && !state.has_stdout;
+    }
+
+    pub(crate) fn kills(&self) -> usize {
+        self.state().kills
+    }
+
+    /// Sets or clears the unfinished message of a connection that was opened after this many `kills`. Once
+    /// the run has failed or the program was killed, the test itself may have cut a message short.
+    pub(crate) fn set_unfinished(&self, connection: usize, kills: usize, message: Option<Unfinished>) {
+        let mut state = self.state();
+        if state.error.is_some() || state.kills != kills {
+            return;
+        }
+        match message {
+            Some(message) => state.unfinished.insert(connection, message),
+            None => state.unfinished.remove(&connection),
+        };
+    }
+
+    /// Forgets what an earlier process has left unfinished.
+    pub(crate) fn clear_unfinished(&self) {
+        let mut state = self.state();
+        state.unfinished.clear();
+        state.unfinished_line = None;
+    }
+
+    /// The detail for a wait that has failed: an unfinished message if there is one, and else `otherwise`.
+    pub(crate) fn unfinished_or(&self, otherwise: &str) -> String {
+        self.state().unfinished.values().min().map_or(otherwise, |message| &message.detail).into()
     }
 
     /// Ends the time that the program has for starting.
@@ -153,7 +221,7 @@ impl Run {
             let is_last = running_time() - began >= if has_started { timeout } else { start_timeout };
             match probe()? {
                 Some(found) => return Ok(found),
-                None if is_last && has_started => return Err(self.fail(otherwise)),
+                None if is_last && has_started => return Err(self.fail(self.unfinished_or(otherwise))),
                 None if is_last => {
                     return Err(self.fail(format!(
                         "{otherwise} The limit for starting is {} seconds, including any build. To raise it, \
@@ -241,9 +309,10 @@ impl Run {
 
     /// Takes over the record of a part, if it has failed.
     fn adopt(&self, failure: Option<Failure>) -> Result {
-        let Some(Failure { detail, messages, output }) = failure else { return Ok(()) };
+        let Some(Failure { detail, messages, output, may_have_buffered }) = failure else { return Ok(()) };
         let mut state = self.state();
         (state.messages, state.output) = (messages.into(), output.into());
+        state.may_have_buffered = may_have_buffered;
         Err(detail)
     }
 
@@ -257,11 +326,26 @@ impl Run {
         state.is_over = true;
         state.ports = supervisor::Ports::new();
         let mut detail = state.error.clone().or(result.err())?;
+
+        // An unfinished message can also cause other failures, such as a timeout in the program itself.
+        let unfinished = BTreeSet::from_iter(state.unfinished.values().cloned());
+        if let Some(first) = unfinished.first().filter(|first| !detail.contains(&first.detail)) {
+            detail = format!("{detail} {}", first.detail);
+        }
+        for message in unfinished.into_iter().take(MAX_UNFINISHED) {
+            state.messages.push_back(message.line);
+        }
+
         let is_port_taken = |line: &String| line.to_lowercase().contains("already in use");
         if state.output.iter().any(is_port_taken) && !detail.contains("SO_REUSEADDR") {
             detail.push_str(" To listen on the same port after a restart, set SO_REUSEADDR before you bind.");
         }
-        Some(Failure { detail, messages: state.messages.clone().into(), output: state.output.clone().into() })
+        Some(Failure {
+            detail,
+            messages: state.messages.clone().into(),
+            output: state.output.clone().into(),
+            may_have_buffered: state.may_have_buffered,
+        })
     }
 }
 

@@ -1,12 +1,14 @@
 //! Programs that misbehave get a clear verdict, and leave no process behind.
 #![cfg(unix)]
 
+use std::io::Write;
+use std::net::{TcpListener, TcpStream};
 use std::process::Command;
-use std::sync::RwLock;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{RwLock, mpsc};
 use std::time::Duration;
 
-use peers::{Failure, Program, Result, Run};
+use peers::{Failure, Listener, Program, Result, Run};
 
 const SHORT: Duration = Duration::from_millis(100);
 const LONG: Duration = Duration::from_secs(60);
@@ -122,9 +124,133 @@ fn the_first_failing_part_gives_the_verdict_even_if_it_is_slower() {
 }
 
 #[test]
-fn a_missing_program_is_named() {
-    let failure = judge(&["./missing"], LONG, connect).unwrap();
-    assert!(failure.detail.starts_with("`./missing` cannot be started"), "{failure:?}");
+fn a_program_that_cannot_be_started_is_told_the_cause() {
+    let folder = tempfile::tempdir().unwrap();
+    // A shell writes the files. One that this process has open could not be executed while another test forks.
+    let files = r"
+        printf '#!/missing/python\n' >absolute
+        printf '#!/usr/bin/env missing-python\n' >searched
+        printf '#!/bin/sh\r\n' >crlf
+        printf '#!/usr/bin/env sh\r\n' >env-crlf
+        printf '#!/usr/bin/env sh\nexit 127\n' >exits
+        printf '\177ELF\0\0\0\n' >foreign
+        chmod +x *
+        printf '#!/bin/sh\n' >plain
+        mkdir folder";
+    assert!(Command::new("sh").args(["-c", files]).current_dir(&folder).status().unwrap().success());
+
+    let detail = |name: &str| {
+        let program = Program { directory: folder.path().into(), ..program(&[name], LONG) };
+        program.judge(connect).unwrap().detail
+    };
+    let path = |name: &str| folder.path().join(name).display().to_string();
+    for (name, cause) in [
+        (path("missing"), "this file does not exist"),
+        ("missing-python".into(), "no program of this name is in PATH"),
+        ("crlf".into(), "write `./crlf`"),
+        ("sh script".into(), "as separate strings"),
+        (path("absolute"), "interpreter `/missing/python`, which does not exist"),
+        (path("searched"), "interpreter `missing-python`, which is not in PATH"),
+        (path("crlf"), "ends with CRLF"),
+        (path("env-crlf"), "ends with CRLF"),
+        (path("plain"), "no execute permission"),
+        (path("folder"), "is a folder"),
+    ] {
+        let detail = detail(&name);
+        assert!(detail.starts_with(&format!("`{name}` cannot be started: ")), "{detail}");
+        assert!(detail.contains(cause), "{detail}");
+    }
+    assert!(detail(&path("exits")).contains("exit code 127"));
+    // Other systems may pass a file in an unknown format to the shell.
+    if cfg!(all(target_os = "linux", target_env = "gnu")) {
+        assert!(detail(&path("foreign")).contains("not in a format"));
+    }
+}
+
+/// Sends these bytes to a peer, as the program would, and closes the connection.
+fn send_to_peer(run: &Run, pieces: &[&str]) -> Result<Listener> {
+    let (port, (sender, has_ended)) = (run.free_port()?, mpsc::channel());
+    let listener = run.listen("master", port, move |conn| {
+        while conn.read_command().is_some() {}
+        let _ = sender.send(());
+    })?;
+    let mut stream = TcpStream::connect(("127.0.0.1", port)).unwrap();
+    for piece in pieces {
+        stream.write_all(piece.as_bytes()).unwrap();
+        run.idle(10)?;
+    }
+    drop(stream);
+    has_ended.recv().unwrap();
+    Ok(listener)
+}
+
+#[test]
+fn an_unfinished_command_is_shown_instead_of_the_timeout() {
+    for (bytes, cause) in [
+        ("*1\r\n$4\r\nPING", r"It does not end with \r\n."),
+        ("*1\r\n$5\r\nPING\r\n", "A length or an array's count announces more than has arrived."),
+        ("*1\n$4\nPING\n", r"Each line must end with \r\n, not with \n alone."),
+    ] {
+        let play = |run: &Run| send_to_peer(run, &[bytes]).and_then(|_| run.wait_until("no PSYNC", || false));
+        let failure = program(&[], SHORT).judge(play).unwrap();
+        assert_eq!(failure.detail, format!("Your program's RESP message to `master` is unfinished. {cause}"));
+        assert_eq!(failure.messages, [format!("you → master: (unfinished) {}", bytes.escape_default())]);
+    }
+}
+
+#[test]
+fn another_failure_mentions_a_message_only_if_it_has_stayed_unfinished() {
+    let detail = |pieces| {
+        let play = |run: &Run| send_to_peer(run, pieces).and(Err("Wrong.".into()));
+        program(&[], LONG).judge(play).unwrap().detail
+    };
+    assert!(detail(&["*1\r\n"]).starts_with("Wrong. Your program's RESP message"));
+    assert_eq!(detail(&["*1\r\n", "$4\r\nPING\r\n\n"]), "Wrong.");
+}
+
+#[test]
+fn an_unfinished_reply_is_shown_while_its_connection_is_open() {
+    let failure = judge(&[], SHORT, |run| {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let conn = run.connect("client", listener.local_addr().unwrap().port())?;
+        let (mut stream, _) = listener.accept().unwrap();
+        stream.write_all(b"+PONG").unwrap();
+        conn.call(&["PING"]).map(drop)
+    });
+    let failure = failure.unwrap();
+    assert!(failure.detail.starts_with("Your program's RESP message to `client` is unfinished."));
+    assert_eq!(failure.messages.last().unwrap(), "you → client: (unfinished) +PONG");
+}
+
+/// Waits until the program has printed "ready" on standard error, and then for a line.
+fn read_line_when_ready(run: &Run) -> Result {
+    let mut process = run.start_interactive(&[])?;
+    run.happens_within(6000, || Ok(run.has_printed("ready")))?;
+    process.read_line("No line.").map(drop)
+}
+
+#[test]
+fn a_line_without_a_newline_is_shown() {
+    let failure =
+        judge(&["sh", "-c", "printf 42; echo ready >&2; cat"], SHORT, read_line_when_ready).unwrap();
+    assert!(failure.detail.contains("line on standard output is unfinished"), "{failure:?}");
+    assert_eq!(failure.messages.last().unwrap(), "you → stdout: (unfinished) 42");
+}
+
+#[test]
+fn a_program_that_has_printed_nothing_may_have_buffered() {
+    let failure = judge(&["sh", "-c", "echo ready >&2; cat"], SHORT, read_line_when_ready).unwrap();
+    assert!(failure.may_have_buffered, "{failure:?}");
+}
+
+#[test]
+fn python_is_told_not_to_buffer() {
+    let failure = judge(&["sh", "-c", "echo $PYTHONUNBUFFERED; cat"], LONG, |run| {
+        Err(run.start(&[])?.read_line("No line.")?)
+    });
+    let failure = failure.unwrap();
+    assert_eq!(failure.detail, "1");
+    assert!(!failure.may_have_buffered);
 }
 
 #[test]

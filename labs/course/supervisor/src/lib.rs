@@ -6,7 +6,9 @@
 mod deadline;
 mod ports;
 mod process;
+mod start_failure;
 
 pub use deadline::Deadline;
 pub use ports::{BUS_OFFSET, Ports, is_free};
 pub use process::{Process, signal};
+pub use start_failure::{why_not_started, why_script_did_not_run};

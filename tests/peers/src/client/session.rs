@@ -38,7 +38,11 @@ impl Session {
         if let Some(Timers { timeout, period, give_up_after }) = timers {
             args += &format!(" --timeout {timeout} --period {period} --give-up-after {give_up_after}");
         }
-        Ok(Session { process: run.start(&Vec::from_iter(args.split(' ')))?, cluster, run: run.clone() })
+        Ok(Session {
+            process: run.start_interactive(&Vec::from_iter(args.split(' ')))?,
+            cluster,
+            run: run.clone(),
+        })
     }
 
     pub(super) fn model(&self) -> MutexGuard<'_, Model> {

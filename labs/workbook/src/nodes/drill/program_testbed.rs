@@ -1,6 +1,7 @@
 //! What the drills of whole programs share: the real nodes, the learner's program, named steps, and waiting.
 
 mod program;
+mod request;
 pub(super) mod sharding;
 
 use std::path::{self, Path, PathBuf};
@@ -22,6 +23,7 @@ use crate::nodes::{cluster, nodes_folder, now, pause, ports, programs, storage};
 use crate::repo::Repo;
 pub(super) use program::Executable;
 use program::Running;
+pub(super) use request::ask;
 
 /// Like [`ports::choose`], but fails if other nodes are running.
 pub(super) fn choose_port(
@@ -138,8 +140,19 @@ impl<'a> Testbed<'a> {
         pid.context(DrillError::Inject)
     }
 
+    /// Starts a program that replies on standard output, and must flush it itself.
     pub(super) fn start_program(&mut self, options: &[[&str; 2]]) -> Result<()> {
-        let running = Running::start(self.executable, options.as_flattened(), &self.file("log"));
+        self.spawn(options, &[])
+    }
+
+    /// Starts a program whose output is only a log.
+    pub(super) fn start_server_program(&mut self, options: &[[&str; 2]]) -> Result<()> {
+        // Python buffers what it prints to a pipe, and that would be lost when the program is killed.
+        self.spawn(options, &[("PYTHONUNBUFFERED", "1")])
+    }
+
+    fn spawn(&mut self, options: &[[&str; 2]], variables: &[(&str, &str)]) -> Result<()> {
+        let running = Running::start(self.executable, options.as_flattened(), variables, &self.file("log"));
         self.running = Some(running.with_context(|| format!("cannot start {}", self.executable.command[0]))?);
         Ok(())
     }
@@ -151,6 +164,15 @@ impl<'a> Testbed<'a> {
     /// `None` while the program is running, or if none was started.
     pub(super) fn exit_status(&mut self) -> Option<ExitStatus> {
         self.running.as_mut().and_then(Running::exit_status)
+    }
+
+    /// Fails if the program is a script, and has exited with this status because it could not be run.
+    pub(super) fn check_interpreter(&self, status: ExitStatus) -> Result<()> {
+        let Executable { command, directory, .. } = self.executable;
+        match supervisor::why_script_did_not_run(&command[0], directory, status) {
+            Some(cause) => bail!("cannot start {}: {cause}", command[0]),
+            None => Ok(()),
+        }
     }
 
     pub(super) fn stop_program(&mut self) {
@@ -169,6 +191,7 @@ impl<'a> Testbed<'a> {
         loop {
             ensure!(!is_interrupted(), "interrupted");
             if let Some(status) = self.exit_status() {
+                self.check_interpreter(status)?;
                 bail!("your program has exited ({status})");
             }
             let result = check(self);
@@ -222,12 +245,6 @@ impl<'a> Testbed<'a> {
 
 pub(super) fn address(node: &Node) -> String {
     format!("127.0.0.1:{}", node.port)
-}
-
-/// Sends a command, and returns its reply, which may be an error reply.
-pub(super) fn ask(node: &Node, command: &str) -> Result<Reply> {
-    client::request(node.port, &[command])
-        .with_context(|| format!("{} does not answer `{command}`", node.name))
 }
 
 /// Sends a command that must succeed to one of the drill's own servers.

@@ -252,6 +252,7 @@ impl Trial<'_, '_> {
                 return Ok(reply);
             }
             if let Some(status) = self.testbed.exit_status() {
+                self.testbed.check_interpreter(status)?;
                 bail!(Failure::Exited(status));
             }
             ensure!(now() - since <= limit, Failure::Hung(limit));

@@ -23,7 +23,7 @@ pub(super) fn play(testbed: &mut Testbed<'_>) -> Result<()> {
         testbed.wait_for_reply(proxy, &format!("GET {key}"), value)?;
     }
     let port = mine.port.to_string();
-    testbed.start_program(&[["--port", &port], ["--master", &address(proxy)], ["--period", "200"]])?;
+    testbed.start_server_program(&[["--port", &port], ["--master", &address(proxy)], ["--period", "200"]])?;
     for (key, value) in keys {
         testbed.wait_for_reply(mine, &format!("GET {key}"), value)?;
     }

@@ -90,7 +90,7 @@ impl Group {
 
         let state = testbed.file("state");
         let _ = fs::remove_file(&state);
-        testbed.start_program(&[
+        testbed.start_server_program(&[
             ["--port", &mine.port.to_string()],
             ["--id", ID],
             ["--name", WATCHED],

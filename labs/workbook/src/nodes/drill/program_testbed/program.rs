@@ -31,12 +31,18 @@ pub(crate) struct Running {
 
 impl Running {
     /// Starts a program, and appends its input and both of its outputs to `log`.
-    pub(crate) fn start(executable: &Executable, args: &[&str], log: &Path) -> io::Result<Running> {
+    pub(crate) fn start(
+        executable: &Executable,
+        args: &[&str],
+        variables: &[(&str, &str)],
+        log: &Path,
+    ) -> io::Result<Running> {
         let log = File::options().create(true).append(true).open(log)?;
         writeln!(&log, "(started {} {})", executable.command.join(" "), args.join(" "))?;
         let mut stdout_log = log.try_clone()?;
         let mut command = process::command(&executable.command[0]);
         command.args(&executable.command[1..]).args(args).current_dir(&executable.directory);
+        command.envs(variables.iter().copied());
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(log.try_clone()?);
         #[cfg(unix)]
         let watchdog = {
@@ -47,7 +53,13 @@ impl Running {
             command.process_group(watchdog.id().cast_signed());
             watchdog
         };
-        let mut child = command.spawn()?;
+        let mut child = command.spawn().map_err(|error| {
+            io::Error::other(supervisor::why_not_started(
+                &executable.command[0],
+                &executable.directory,
+                &error,
+            ))
+        })?;
         let output = BufReader::new(child.stdout.take().expect("standard output is piped"));
         let (sender, stdout) = mpsc::channel();
         thread::spawn(move || {
