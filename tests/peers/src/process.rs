@@ -44,7 +44,7 @@ impl Run {
     }
 
     fn spawn(&self, args: &[&str], variables: &[(&str, &str)]) -> Result<Process> {
-        self.clear_unfinished();
+        self.forget_process();
         self.note(&format!("your program starts: {}", args.join(" ")));
         let program = self.program();
         let mut command = Command::new(&program.command[0]);
@@ -73,6 +73,7 @@ impl Run {
             loop {
                 let is_stopped = stopped.recv_timeout(POLL) != Err(RecvTimeoutError::Timeout);
                 if let Some(status) = group.status() {
+                    run.record_exit();
                     if !is_exit_allowed.load(Ordering::SeqCst) {
                         run.fail(explain_exit(run.program(), status));
                     }
@@ -185,7 +186,7 @@ impl Process {
 
 impl Drop for Process {
     fn drop(&mut self) {
-        self.run.record_kill(!self.has_exited());
+        self.run.record_kill();
 
         // The missing line may be in the program's buffer, which it flushes if it exits by itself.
         if self.has_missed_line && !self.run.has_stdout() {

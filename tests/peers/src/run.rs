@@ -48,7 +48,9 @@ struct State {
     output: VecDeque<String>,
     /// The lines of `output` that went to standard error.
     stderr: VecDeque<String>,
+    /// Whether the current process has printed on standard output, and whether it has exited by itself.
     has_stdout: bool,
+    has_exited: bool,
     /// The end of standard output, if that is not a newline.
     unfinished_line: Option<String>,
     may_have_buffered: bool,
@@ -146,11 +148,15 @@ impl Run {
         }
     }
 
+    pub(crate) fn record_exit(&self) {
+        self.state().has_exited = true;
+    }
+
     /// Records that the test is about to stop the program, which may be running still.
-    pub(crate) fn record_kill(&self, is_running: bool) {
+    pub(crate) fn record_kill(&self) {
         let mut state = self.state();
         state.kills += 1;
-        state.may_have_buffered = is_running && !state.has_stdout;
+        state.may_have_buffered = !state.has_exited && !state.has_stdout;
     }
 
     pub(crate) fn kills(&self) -> usize {
@@ -170,11 +176,12 @@ impl Run {
         };
     }
 
-    /// Forgets what an earlier process has left unfinished.
-    pub(crate) fn clear_unfinished(&self) {
+    /// Forgets what an earlier process has left unfinished, and how it has ended.
+    pub(crate) fn forget_process(&self) {
         let mut state = self.state();
         state.unfinished.clear();
         state.unfinished_line = None;
+        (state.has_stdout, state.has_exited, state.may_have_buffered) = (false, false, false);
     }
 
     /// The detail for a wait that has failed: an unfinished message if there is one, and else `otherwise`.

@@ -126,7 +126,7 @@ fn the_first_failing_part_gives_the_verdict_even_if_it_is_slower() {
 #[test]
 fn a_program_that_cannot_be_started_is_told_the_cause() {
     let folder = tempfile::tempdir().unwrap();
-    // A shell writes the files. One that this process has open could not be executed while another test forks.
+    // A shell writes the files, because one that we have open cannot be executed if another test forks.
     let files = r"
         printf '#!/missing/python\n' >absolute
         printf '#!/usr/bin/env missing-python\n' >searched
@@ -239,8 +239,14 @@ fn a_line_without_a_newline_is_shown() {
 
 #[test]
 fn a_program_that_has_printed_nothing_may_have_buffered() {
-    let failure = judge(&["sh", "-c", "echo ready >&2; cat"], SHORT, read_line_when_ready).unwrap();
-    assert!(failure.may_have_buffered, "{failure:?}");
+    // Like a program with a buffer, `sort` prints only when its input ends.
+    let failure = judge(&["sort"], SHORT, |run| {
+        let mut process = run.start_interactive(&[])?;
+        process.type_line("42");
+        process.read_line("No line.").map(drop)
+    });
+    assert!(failure.unwrap().may_have_buffered);
+    assert!(!judge(&["false"], LONG, connect).unwrap().may_have_buffered);
 }
 
 #[test]
