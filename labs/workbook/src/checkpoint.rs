@@ -9,9 +9,11 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, anyhow, bail};
 use terminal::say;
 
+use crate::exercises::Exercise;
 use crate::lab_name::LabName;
+use crate::progress::{Progress, history};
 use crate::repo::{self, Repo};
-use crate::{answers, backup, exercises, region, source};
+use crate::{answers, backup, exercises, region, scoring, source};
 
 /// The file that holds the path of an exercise's checkpoint.
 fn pointer(repo: &Repo, id: &str) -> PathBuf {
@@ -54,6 +56,20 @@ pub(crate) fn undo(repo: &Repo, name: LabName) -> Result<()> {
     Ok(())
 }
 
+/// Scores the restored answer, or the progress would keep the result of the discarded code. A pass takes one
+/// line, so that the experiment's output stays on the screen.
+pub(crate) fn score_restored(repo: &Repo, name: LabName) -> Result<()> {
+    let (lab, Exercise { id, .. }) = exercises::find(repo, &name.to_string())?;
+    scoring::failing_now(repo, &lab, vec![id.clone()])?;
+
+    let progress = Progress::load(repo)?;
+    if progress.passed(&id) && !history::stale(repo, &lab, &progress)?.contains(&id) {
+        say!("  {id} passes its test.");
+        return Ok(());
+    }
+    scoring::score_all(repo, &[name], false, false).map(drop)
+}
+
 /// The error of an `undo` without a checkpoint. It names the newest backup with another answer, such as the
 /// one that `reset` has replaced.
 fn no_checkpoint(repo: &Repo, path: &Path, id: &str) -> String {
@@ -86,7 +102,6 @@ fn restored(repo: &Repo, path: &Path, copy: &Path, id: &str) -> Result<String> {
 mod tests {
     use super::*;
     use crate::fixture::{add_spares, small_workbook};
-    use crate::progress::Progress;
 
     const FILE: &str = "labs/lab-0-wire/src/lib.rs";
     const NAME: LabName = LabName { lab: 0, exercise: Some(1) };

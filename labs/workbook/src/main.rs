@@ -264,8 +264,7 @@ fn run(repo: &Repo, task: Option<Task>) -> Result<bool> {
         Some(Task::Checkpoint { exercise }) => checkpoint::checkpoint(repo, exercise).map(done),
         Some(Task::Undo { exercise }) => {
             checkpoint::undo(repo, exercise)?;
-            // Score the restored answer, or the progress would keep the result of the discarded code.
-            scoring::score_all(repo, &[exercise], false, false).map(|_| true)
+            checkpoint::score_restored(repo, exercise).map(done)
         }
         Some(Task::Watch { lab }) => watch::watch(repo, lab).map(done),
         Some(Task::Show { exercise, all, open }) => show::show(repo, exercise, all, open).map(done),
