@@ -190,11 +190,28 @@ fn a_drill_passes_with_the_reference_answers_and_fails_with_a_known_mistake() {
     {
         assert!(output.contains(part), "no {part:?} in\n{output}");
     }
-    assert!(!output.contains("Recovered."), "{output}");
+    assert!(!output.contains("Recovered.") && !output.contains("Report:"), "{output}");
+    assert!(output.contains("node-4 replaced node-0") && output.contains("were skipped"), "{output}");
     for master in [terminal.port, terminal.port + 4] {
         terminal.expect(&format!("ha-cli -p {master} SET key:0 lamp"), "OK");
     }
     terminal.expect("cargo workbook cluster log", "node-4 replaced node-0");
+}
+
+#[test]
+#[ignore = "builds the nodes, and waits for real failovers"]
+fn a_drill_shows_the_evenings_split_brain_on_one_screen() {
+    let tree = scratch_tree().expect("HA_SCRATCH_TREE names a copy");
+    write_answers(&tree, |exercise| ["5.1", "5.2"].contains(&exercise.id.as_str()));
+    let leader = tree.join("labs/lab-5-failover/src/leader.rs");
+    let wrong = files::read(&leader).expect("lab 5").replace("majority.max(quorum)", "quorum");
+    files::write(&leader, &wrong).expect("lab 5");
+
+    let timeline = ["replica-1 replaced master", "promoted to master", "demoted to replica"];
+    let end = ["14 acknowledged writes", "Exercise 5.2 ", "were skipped", "exit 1"];
+    let output = drill("5", &[&timeline[..], &end].concat());
+    let report = output.lines().skip_while(|line| !line.contains("Attacking"));
+    assert!(report.take_while(|line| !line.starts_with("exit")).count() < 40);
 }
 
 /// `drill all` with five sets of answers.
@@ -204,6 +221,12 @@ fn capstone_passes_with_correct_answers_and_identifies_a_wrong_answer() {
     let tree = scratch_tree().expect("HA_SCRATCH_TREE names a copy");
     let drill_all = |expected: &[&str]| {
         let output = drill("all", expected);
+        let end = Vec::from_iter(output.lines().rev().take(40));
+        let count_losses = |lines: &[&str]| lines.iter().filter(|line| line.contains("Lost writes")).count();
+        assert_eq!(count_losses(&end), count_losses(&Vec::from_iter(output.lines())));
+        if !output.contains("Report:") {
+            return assert!(output.contains("were skipped"));
+        }
         // Two titles with an empty line before each, at most ten phases, and three lines about the
         // experiments precede the first table.
         let progress = output.lines().skip_while(|line| !line.contains("drill.log")).skip(1);

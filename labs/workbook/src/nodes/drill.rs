@@ -6,6 +6,9 @@
 //! succeed, and every replica has them. At the end the client reads its writes back, and the [record] decides
 //! whether the promises allow what is lost.
 //!
+//! The experiments of an exercise that fails its test run first. If one fails, the incidents are skipped: most
+//! wrong answers survive them, and that success would bury the failure.
+//!
 //! No verdict depends on the nodes' speed, except that each wait has a generous timeout.
 //!
 //! Lab 12's answers are whole programs, so they have [their own drill](from_scratch). The reader's own client
@@ -38,12 +41,12 @@ use terminal::say;
 use super::mine::{self, Author};
 use super::programs::Programs;
 use super::shape::{FIRST_PORT, Node, Plan, first_port};
-use super::{cluster, locks, log, nodes_folder, ports, process};
+use super::{cluster, locks, log, nodes_folder, ports, process, shell};
 use crate::exercises::{self, Exercise};
 use crate::repo::{Lab, Repo};
 use crate::{lab_name, scoring};
 use narration::Narration;
-use promises::Target;
+use promises::{Attack, Hang, Target};
 use record::Record;
 use stages::Stage;
 
@@ -66,7 +69,7 @@ pub(crate) struct Options {
     /// `client` needs no lab. It shows what your own program does when a master fails.
     #[arg(value_name = "LAB", value_parser = subject)]
     subject: Subject,
-    /// Leave the nodes running: those that broke a promise, or else those of the incidents
+    /// Leave the nodes running: those of a failed incident or a broken promise, or else the last ones
     #[arg(long)]
     keep: bool,
     /// The port of the first node (default: 7000, or a free one); the others use the following ports
@@ -144,16 +147,29 @@ pub(crate) fn run(repo: &Repo, options: &Options) -> Result<bool> {
     let programs = prepare(repo, &mut stages, scope, options.port)?;
     // The tests run first, so that their build does not stall the nodes.
     let failing = failing_exercises(repo, &labs, &written)?;
-    let narration = narration(repo, scope)?;
-    let records = with_cleanup(repo, || play(repo, &programs, &stages, &mut targets, options, &narration))?;
+    let failing_ids = Vec::from_iter(failing.iter().map(|exercise| exercise.id.as_str()));
+    let path = nodes_folder(repo).join("drill.log");
+    let narration = Narration::new(&path, shell::path(repo, &path), scope == Scope::All)?;
+    let attack = Attack { failing: &failing_ids, wants_logs: options.keep, hang: &Hang::default() };
+    let records = with_cleanup(repo, || {
+        let incidents = || play_stages(repo, &programs, &stages, options, &narration, attack.hang);
+        let records = promises::attack(repo, &programs, &mut targets, &attack, incidents).unwrap_or_default();
+        if options.keep {
+            keep_nodes(repo, &programs, &records, &mut targets, &failing_ids, stages[0].plan.port);
+        }
+        records
+    })?;
     if is_interrupted() {
         say!("\n  Interrupted. The nodes are stopped.\n");
         return Ok(false);
     }
 
     let passes = records.iter().all(Record::passes) && !targets.iter().any(Target::is_broken);
-    let mut text = report::render(&records, &promises::calls(&targets), &authors, scope);
-    text += &promises::report::render(repo, &targets, &written, scope != Scope::All);
+    let mut text = String::new();
+    if !records.is_empty() {
+        text += &report::render(&records, &promises::calls(&targets), &authors, scope);
+    }
+    text += &promises::report::render(repo, &targets, &written, &failing_ids);
     if passes && failing.is_empty() {
         text += &promises::report::suggestion(&targets, &written);
     }
@@ -185,16 +201,6 @@ fn prepare(repo: &Repo, stages: &mut [Stage], scope: Scope, requested: Option<u1
     }
 }
 
-fn narration(repo: &Repo, scope: Scope) -> Result<Narration> {
-    if scope != Scope::All {
-        return Ok(Narration::Screen);
-    }
-    let path = nodes_folder(repo).join("drill.log");
-    let narration = Narration::to_file(&path)?;
-    say!("  What the nodes do, step by step: {}", path.display());
-    Ok(narration)
-}
-
 /// Runs `play`, which must stop its nodes after Ctrl-C. If this process is killed, the janitor stops them.
 fn with_cleanup<T>(repo: &Repo, play: impl FnOnce() -> T) -> Result<T> {
     ctrlc::set_handler(|| INTERRUPTED.store(true, Ordering::SeqCst)).context("cannot listen for Ctrl-C")?;
@@ -216,33 +222,29 @@ fn start_janitor(repo: &Repo) -> Result<Child> {
     process::detach(&mut command).spawn().context("cannot start the cleanup process")
 }
 
-/// Runs the stages, and the experiments beside them. `--keep` keeps the nodes of a broken promise, if there
-/// is one.
-fn play(
+/// For `--keep`: leaves the nodes of a failed stage running, or else those of a broken promise, or else those
+/// of the last stage.
+fn keep_nodes(
     repo: &Repo,
     programs: &Programs,
-    stages: &[Stage],
+    records: &[Record],
     targets: &mut [Target],
-    options: &Options,
-    narration: &Narration,
-) -> Vec<Record> {
-    let records =
-        promises::attack(repo, programs, targets, || play_stages(repo, programs, stages, options, narration));
-    if !options.keep {
-        return records;
+    failing: &[&str],
+    port: u16,
+) {
+    // The verdict points to the logs of a failed stage, which other nodes would overwrite.
+    if records.iter().all(Record::passes) && !is_interrupted() {
+        promises::keep_broken(repo, programs, targets, failing, port);
     }
 
-    if targets.iter().any(Target::is_broken) && !is_interrupted() {
-        cluster::stop_all(repo, |_| ());
-        promises::keep_broken(repo, programs, targets, stages[0].plan.port);
-    }
     if is_interrupted() {
         cluster::stop_all(repo, |_| ());
-    } else {
+    } else if Plan::load(repo).is_some_and(|plan| cluster::is_running(repo, &plan)) {
         say!("\n  The nodes are still running. To stop them: cargo workbook cluster down");
         say!("  {}", log::POINTER);
+    } else {
+        say!("\n  No nodes are kept, but their logs are.");
     }
-    records
 }
 
 /// Runs the stages in order. `--keep` keeps the nodes of the last stage, or of the first one that fails.
@@ -252,18 +254,22 @@ fn play_stages(
     stages: &[Stage],
     options: &Options,
     narration: &Narration,
+    hang: &Hang,
 ) -> Vec<Record> {
+    narration.point_to_file();
     let mut records = Vec::new();
     for (number, stage) in (1..).zip(stages) {
         let record = driver::play(repo, programs, stage, narration);
-        let is_kept = options.keep && (number == stages.len() || !record.passes());
+        hang.note(record.node_failure());
+        let is_last = number == stages.len() || hang.has_happened();
+        let is_kept = options.keep && (is_last || !record.passes());
         records.push(record);
         if is_kept {
             break;
         }
-        narration.line("");
-        cluster::stop_all(repo, |line| narration.line(line));
-        if is_interrupted() {
+        narration.detail("");
+        cluster::stop_all(repo, |line| narration.detail(line));
+        if is_last || is_interrupted() {
             break;
         }
     }

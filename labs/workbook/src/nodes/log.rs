@@ -136,6 +136,23 @@ fn own_timeline(repo: &Repo, logs: &[PathBuf]) -> Option<Timeline> {
     read_own(repo, logs, &mut reader).ok().map(|()| reader.finish())
 }
 
+/// The title and the rows that `cluster log` shows for the nodes whose logs are in `folder`, in at most
+/// `height` lines. `None` if those logs have no incident.
+pub(super) fn timeline(repo: &Repo, folder: &Path, height: usize) -> Option<String> {
+    let repo = &Repo { nodes_folder: Some(folder.to_owned()), ..repo.clone() };
+    let mut logs = own_logs(repo);
+    logs.retain(|log| log.starts_with(folder));
+    let timeline = own_timeline(repo, &logs).filter(Timeline::has_lines)?;
+
+    // A report ends with its conclusions, after an empty line. They take a varying share of its screen.
+    let without_conclusions = |screen: usize| {
+        let report = timeline.report(Layout { all: false, columns: terminal::columns(), rows: Some(screen) });
+        report.rsplit_once("\n\n").map(|(rows, _)| rows.to_owned())
+    };
+    let fits = |rows: &String| rows.lines().count() <= height;
+    (height..3 * height).rev().map_while(without_conclusions).find(fits).or_else(|| without_conclusions(0))
+}
+
 /// Whether the current nodes have logged a promotion or a demotion.
 pub(super) fn has_role_change(repo: &Repo) -> bool {
     own_timeline(repo, &own_logs(repo)).is_some_and(|timeline| timeline.has_role_change())

@@ -70,7 +70,7 @@ pub(super) fn play(repo: &Repo, programs: &Programs, stage: &Stage, narration: &
     driver.end_progress_line(if is_interrupted() { "interrupted" } else { "failed" });
     driver.update_record();
     if !is_interrupted() {
-        narration.line(&report::log_lines(&driver.credits));
+        narration.list("Decisions by your code, from the nodes' logs", &report::log_lines(&driver.credits));
     }
     driver.record
 }

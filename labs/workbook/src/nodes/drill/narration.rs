@@ -1,5 +1,5 @@
-//! Where a drill describes what the nodes do. A lab's drill uses the screen. `drill all` has too much to
-//! tell, so it uses a file, and the screen shows one line for each phase.
+//! Where a drill describes what the nodes do. `drill.log` gets everything. A lab's drill shows most of it on
+//! the screen too. `drill all` has too much to tell, so its screen shows one line for each phase.
 
 use std::fs::File;
 use std::io::{self, Write};
@@ -11,35 +11,56 @@ use terminal::say;
 use crate::nodes::status_table::StatusTable;
 use crate::repo;
 
-pub(super) enum Narration {
-    Screen,
-    File(File),
+pub(super) struct Narration {
+    file: File,
+    /// The file's path, as the reader types it.
+    shown_path: String,
+    /// Whether the screen shows only the progress.
+    is_brief: bool,
 }
 
 impl Narration {
     /// Replaces the narration of the last run.
-    pub(super) fn to_file(path: &Path) -> Result<Narration> {
+    pub(super) fn new(path: &Path, shown_path: String, is_brief: bool) -> Result<Narration> {
         repo::write(path, "")?;
         let file = File::options().append(true).open(path);
-        Ok(Narration::File(file.with_context(|| format!("cannot write {}", path.display()))?))
+        let file = file.with_context(|| format!("cannot write {}", path.display()))?;
+        Ok(Narration { file, shown_path, is_brief })
     }
 
-    fn is_in_file(&self) -> bool {
-        matches!(self, Narration::File(_))
+    /// Names the file, if the screen will not have the narration.
+    pub(super) fn point_to_file(&self) {
+        self.progress(&format!("  What the nodes do, step by step: {}\n", self.shown_path));
     }
 
     pub(super) fn line(&self, text: &str) {
-        match self {
-            Narration::Screen => say!("{text}"),
-            // A failed write must not end the drill, whose report does not depend on this file.
-            Narration::File(file) => drop(writeln!(&*file, "{}", terminal::plain(text))),
+        self.detail(text);
+        if !self.is_brief {
+            say!("{text}");
+        }
+    }
+
+    /// Writes a line that only the file needs.
+    pub(super) fn detail(&self, text: &str) {
+        // A failed write must not end the drill, whose report does not depend on this file.
+        let _ = writeln!(&self.file, "{}", terminal::plain(text));
+    }
+
+    /// Writes a list to the file. The screen gets its heading, and where to find the items.
+    pub(super) fn list(&self, heading: &str, items: &[String]) {
+        if items.is_empty() {
+            return self.line(&format!("\n  {heading}: none"));
+        }
+        self.detail(&format!("\n  {heading}:\n\n      {}", items.join("\n      ")));
+        if !self.is_brief {
+            say!("\n  {heading}: {} in {}", items.len(), self.shown_path);
         }
     }
 
     pub(super) fn table(&self, table: &StatusTable) {
-        match self {
-            Narration::Screen => table.print(),
-            Narration::File(_) => self.line(&table.lines(None).join("\n")),
+        self.detail(&table.lines(None).join("\n"));
+        if !self.is_brief {
+            table.print();
         }
     }
 
@@ -51,7 +72,7 @@ impl Narration {
 
     /// Prints text that replaces the narration on the screen. It need not be a complete line.
     pub(super) fn progress(&self, text: &str) {
-        if self.is_in_file() {
+        if self.is_brief {
             print_now(text);
         }
     }
@@ -73,8 +94,9 @@ mod tests {
     fn the_file_has_the_last_runs_narration_without_colours_or_progress() {
         let folder = tempfile::tempdir().expect("a folder");
         let path = folder.path().join("cluster/drill.log");
-        Narration::to_file(&path).expect("a file").line("an earlier run");
-        let narration = Narration::to_file(&path).expect("a file");
+        let new = || Narration::new(&path, String::new(), true).expect("a file");
+        new().line("an earlier run");
+        let narration = new();
         narration.title("A pair");
         narration.progress("    master crashes …");
         narration.line("master: \x1b[31mshuts down\x1b[0m");

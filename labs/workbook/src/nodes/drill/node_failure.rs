@@ -18,6 +18,12 @@ pub(super) enum Cause {
     Panic(String),
 }
 
+impl NodeFailure {
+    pub(super) fn is_hang(&self) -> bool {
+        self.cause == Cause::Hang
+    }
+}
+
 /// Whole sentences, on one line.
 impl fmt::Display for NodeFailure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

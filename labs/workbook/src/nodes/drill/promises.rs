@@ -4,8 +4,12 @@
 //! learner's code only for the exercises under test, so a broken promise points to these exercises.
 //!
 //! A busy machine can make correct nodes miss a timeout. So an experiment that does not end with the promise
-//! kept is repeated on fresh nodes, and the promise counts as broken only if it breaks both times.
+//! kept is repeated on fresh nodes, and the promise counts as broken only if it breaks both times. A node
+//! that hangs or panics is no matter of timing, so its experiment is not repeated.
+//!
+//! The experiments of exercises that fail their tests come first, because they are the likeliest to break.
 
+mod blame;
 mod output;
 pub(super) mod report;
 mod run;
@@ -15,7 +19,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::ops::Range;
 use std::path::PathBuf;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::mpsc;
 use std::thread;
 use std::time::Duration;
@@ -29,10 +33,11 @@ use testbed::Setup;
 
 use super::is_interrupted;
 use super::narration::print_now;
+use super::node_failure::NodeFailure;
 use crate::exercises;
 use crate::nodes::programs::Programs;
 use crate::nodes::shape::{Plan, Shape};
-use crate::nodes::{nodes_folder, now, without};
+use crate::nodes::{cluster, nodes_folder, now, without};
 use crate::repo::Repo;
 
 /// How many experiments run at a time. Their nodes mostly wait for timers, so this exceeds the cores.
@@ -60,6 +65,7 @@ enum Untested {
 }
 
 /// One experiment, with the learner's code.
+#[derive(Clone)]
 struct Trial {
     chapter: u32,
     experiment: TerminalExperiment,
@@ -70,6 +76,41 @@ struct Trial {
     finding: Finding,
     /// The learner's exercises that ran in the nodes.
     calls: Vec<(u32, u32)>,
+    /// Whether the drill gave up this experiment, because a node had hung elsewhere.
+    is_skipped: bool,
+}
+
+/// Whether a node has hung. Each such node occupies a core until it is found, so no further ones are started.
+#[derive(Default)]
+pub(super) struct Hang(AtomicBool);
+
+impl Hang {
+    pub(super) fn note(&self, failure: Option<&NodeFailure>) {
+        self.0.fetch_or(failure.is_some_and(NodeFailure::is_hang), Ordering::SeqCst);
+    }
+
+    pub(super) fn has_happened(&self) -> bool {
+        self.0.load(Ordering::SeqCst)
+    }
+}
+
+/// What the drill knows before the experiments, and shares with them.
+pub(super) struct Attack<'a> {
+    /// The exercises that fail their tests.
+    pub(super) failing: &'a [&'a str],
+    /// Whether the incidents also run to leave logs of a failing exercise that has broken no promise.
+    pub(super) wants_logs: bool,
+    pub(super) hang: &'a Hang,
+}
+
+impl Attack<'_> {
+    /// Whether the incidents are worth running after these first trials.
+    fn needs_incidents(&self, trials: &[Trial]) -> bool {
+        let broken = || trials.iter().filter(|trial| trial.is_broken());
+        let is_blamed = |id: &&str| broken().any(|trial| blame::suspects(trial, self.failing).contains(id));
+        let lacks_logs = self.wants_logs && !self.failing.iter().all(is_blamed);
+        !self.hang.has_happened() && (broken().count() == 0 || lacks_logs)
+    }
 }
 
 /// The promises of these chapters, and those of other chapters that a `written` exercise can break.
@@ -111,58 +152,109 @@ pub(super) fn targets(repo: &Repo, chapters: &[u32], written: &[String]) -> Resu
     Ok(targets)
 }
 
-/// Runs the experiments of all targets while `meanwhile` runs. Then shows their progress until all are done.
+/// Runs the experiments of all targets, and shows their progress. `incidents` runs beside them, once those of
+/// the failing exercises are done. Returns `None` if these have made it needless.
 pub(super) fn attack<T>(
     repo: &Repo,
     programs: &Programs,
     targets: &mut [Target],
-    meanwhile: impl FnOnce() -> T,
-) -> T {
+    attack: &Attack<'_>,
+    incidents: impl FnOnce() -> T,
+) -> Option<T> {
     let _ = fs::remove_dir_all(experiments_folder(repo));
     let programs = &programs.with_reference_client();
     let mut trials = Vec::from_iter(targets.iter_mut().flat_map(|target| &mut target.trials));
+    let is_first = |trial: &Trial| trial.choices.iter().any(|id| attack.failing.contains(&id.as_str()));
+    trials.sort_by_key(|trial| !is_first(trial));
+    let first_count = trials.iter().filter(|trial| is_first(trial)).count();
+
+    let queue = Vec::from_iter(trials.iter().map(|trial| Trial::clone(trial)));
     let (next, last_start) = (AtomicUsize::new(0), now() + LAST_START);
     let (sender, results) = mpsc::channel();
-
-    let (value, results) = thread::scope(|scope| {
+    thread::scope(|scope| {
         for sender in vec![sender; WORKERS] {
-            let (trials, next) = (&trials, &next);
+            let (queue, next) = (&queue, &next);
             scope.spawn(move || {
                 while now() < last_start && !is_interrupted() {
                     let index = next.fetch_add(1, Ordering::SeqCst);
-                    let Some(trial) = trials.get(index) else { break };
-                    let _ = sender.send((index, trial.decide(repo, programs)));
+                    let Some(trial) = queue.get(index) else { break };
+                    let _ = sender.send((index, trial.decided(repo, programs, attack.hang)));
                 }
             });
         }
-        (meanwhile(), collect_with_progress(results, trials.len()))
-    });
 
-    for (index, (finding, calls)) in results {
-        (trials[index].finding, trials[index].calls) = (finding, calls);
-    }
-    value
+        let mut progress = Progress { total: queue.len(), done: 0, has_open_line: false };
+        let mut first = Vec::new();
+        while first.len() < first_count {
+            progress.open_line();
+            let Ok((index, trial)) = results.recv() else { break };
+            progress.advance();
+            first.extend((index < first_count).then(|| trial.clone()));
+            *trials[index] = trial;
+        }
+
+        let value = (attack.needs_incidents(&first) && !is_interrupted()).then(|| {
+            progress.close_line();
+            incidents()
+        });
+
+        progress.open_line();
+        for (index, trial) in results {
+            progress.advance();
+            *trials[index] = trial;
+        }
+        progress.close_line();
+        value
+    })
 }
 
-/// Receives all results, and prints a dot for each.
-fn collect_with_progress<T>(results: mpsc::Receiver<T>, total: usize) -> Vec<T> {
-    if total == 0 || is_interrupted() {
-        return results.iter().collect();
+/// A line with a dot for each finished experiment.
+struct Progress {
+    total: usize,
+    done: usize,
+    has_open_line: bool,
+}
+
+impl Progress {
+    fn open_line(&mut self) {
+        let count = self.total - self.done;
+        if self.has_open_line || count == 0 || is_interrupted() {
+            return;
+        }
+        let more = if self.done == 0 { "" } else { " more" };
+        let plural = if count == 1 { "" } else { "s" };
+        print_now(&format!(
+            "\n  Attacking your code's promises, in {count}{more} experiment{plural} on other nodes: "
+        ));
+        self.has_open_line = true;
     }
-    let plural = if total == 1 { "" } else { "s" };
-    print_now(&format!(
-        "\n  Attacking your code's promises, in {total} experiment{plural} on other nodes:\n    "
-    ));
-    let results = results.iter().inspect(|_| print_now(".")).collect();
-    print_now("\n");
-    results
+
+    fn advance(&mut self) {
+        self.done += 1;
+        if self.has_open_line {
+            print_now(".");
+        }
+    }
+
+    fn close_line(&mut self) {
+        if std::mem::take(&mut self.has_open_line) {
+            print_now("\n");
+        }
+    }
 }
 
 /// Repeats the experiment of the first broken promise on nodes that keep running, in the usual folder and
-/// from `port` on.
-pub(super) fn keep_broken(repo: &Repo, programs: &Programs, targets: &mut [Target], port: u16) {
-    let Some(target) = report::first_broken(targets).map(|index| &mut targets[index]) else { return };
+/// from `port` on. They replace the nodes and the logs that were there.
+pub(super) fn keep_broken(
+    repo: &Repo,
+    programs: &Programs,
+    targets: &mut [Target],
+    failing: &[&str],
+    port: u16,
+) {
+    let Some(target) = report::featured(targets, failing).map(|index| &mut targets[index]) else { return };
     let Some(trial) = target.trials.iter_mut().find(|trial| trial.is_broken()) else { return };
+    cluster::stop_all(repo, |_| ());
     let name = &target.promise.name;
     print_now(&format!("\n  Repeating the experiment for \"{name}\" on nodes that stay up …\n"));
 
@@ -187,6 +279,10 @@ impl Target {
     pub(super) fn is_broken(&self) -> bool {
         self.trials.iter().any(Trial::is_broken)
     }
+
+    pub(super) fn node_failure(&self) -> Option<&NodeFailure> {
+        self.trials.iter().find_map(Trial::node_failure)
+    }
 }
 
 impl Trial {
@@ -200,11 +296,15 @@ impl Trial {
     ) -> Trial {
         let folder = experiments_folder(repo).join(format!("{chapter}-{}-{number}", experiment.promise));
         let finding = Finding::Inconclusive("the drill ran out of time".into());
-        Trial { chapter, experiment, choices, folder, finding, calls: Vec::new() }
+        Trial { chapter, experiment, choices, folder, finding, calls: Vec::new(), is_skipped: false }
     }
 
     fn is_broken(&self) -> bool {
         matches!(self.finding, Finding::Broken(_) | Finding::NodeFailed(_))
+    }
+
+    fn node_failure(&self) -> Option<&NodeFailure> {
+        if let Finding::NodeFailed(failure) = &self.finding { Some(failure) } else { None }
     }
 
     fn freezes(&self) -> bool {
@@ -222,19 +322,26 @@ impl Trial {
         Setup { repo, programs, plan, choices: &self.choices, is_kept: false }
     }
 
-    /// Runs the experiment, and again unless the promise is kept. The logs stay unless it is.
-    fn decide(&self, repo: &Repo, programs: &Programs) -> (Finding, Vec<(u32, u32)>) {
-        let (first, mut calls) = self.attempt(repo, programs, false);
-        let mut finding = first.clone();
-        if first != Finding::Kept && !is_interrupted() {
-            let (second, more) = self.attempt(repo, programs, true);
-            calls.extend(more);
-            finding = combine(&first, second);
+    /// This trial with its finding. The experiment runs again unless the promise is kept or a node has
+    /// failed. The logs stay unless the promise is kept.
+    fn decided(&self, repo: &Repo, programs: &Programs, hang: &Hang) -> Trial {
+        let mut trial = self.clone();
+        for is_second in [false, true] {
+            if hang.has_happened() {
+                return Trial { is_skipped: true, finding: self.finding.clone(), ..trial };
+            }
+            let (finding, calls) = self.attempt(repo, programs, is_second);
+            trial.finding = if is_second { combine(&trial.finding, finding) } else { finding };
+            trial.calls.extend(calls);
+            hang.note(trial.node_failure());
+            if trial.finding == Finding::Kept || trial.node_failure().is_some() || is_interrupted() {
+                break;
+            }
         }
-        if finding == Finding::Kept {
+        if trial.finding == Finding::Kept {
             let _ = fs::remove_dir_all(&self.folder);
         }
-        (finding, calls)
+        trial
     }
 
     fn attempt(&self, repo: &Repo, programs: &Programs, shows_damage: bool) -> (Finding, Vec<(u32, u32)>) {
@@ -251,7 +358,6 @@ impl Trial {
 /// The result of two attempts. A promise that broke only once is neither broken nor kept.
 fn combine(first: &Finding, second: Finding) -> Finding {
     match (first, &second) {
-        (Finding::NodeFailed(_), _) => first.clone(),
         (_, Finding::NodeFailed(_)) | (Finding::Broken(_), Finding::Broken(_)) => second,
         (Finding::Broken(story), _) | (_, Finding::Broken(story)) => {
             Finding::Inconclusive(format!("it broke in only one of two runs. {}", story.join(" ")))

@@ -10,6 +10,7 @@ use std::ops::Range;
 use serde::Deserialize;
 
 use super::health::Problem;
+use super::node_failure::NodeFailure;
 use crate::exercises;
 use crate::nodes::exercise_calls::Credit;
 use crate::nodes::shape::Shape;
@@ -62,6 +63,14 @@ pub(super) struct Phase {
     pub(super) ran: BTreeSet<(u32, u32)>,
 }
 
+/// The acknowledged writes that were lost with a master that was replaced.
+pub(super) struct Loss<'a> {
+    /// The title of the phase.
+    pub(super) incident: &'a str,
+    pub(super) master: &'a str,
+    pub(super) writes: Vec<&'a Write>,
+}
+
 #[derive(Debug, Default)]
 pub(super) struct Record {
     pub(super) shape: Shape,
@@ -86,6 +95,11 @@ impl Record {
     /// Whether the drill itself has failed, so that the stage says nothing about the learner's code.
     pub(super) fn is_inconclusive(&self) -> bool {
         matches!(self.problem, Some(Problem::Operation(_)))
+    }
+
+    /// The node that hung or panicked, if that ended the stage.
+    pub(super) fn node_failure(&self) -> Option<&NodeFailure> {
+        if let Some(Problem::NodeFailed(failure)) = &self.problem { Some(failure) } else { None }
     }
 
     /// Notes that these exercises have run in the current phase.
@@ -119,13 +133,13 @@ impl Record {
         durations.filter(|millis| *millis >= SLOW_WRITE_MS).chain(span).max().unwrap_or(0)
     }
 
-    /// For each master that was replaced: its name, and the writes that were lost with it.
-    pub(super) fn allowed_losses(&self) -> Vec<(&str, Vec<&Write>)> {
+    /// One loss for each master that was replaced. It may have no writes.
+    pub(super) fn allowed_losses(&self) -> Vec<Loss<'_>> {
         let mut losses = Vec::new();
         for (before, phase) in self.phases.iter().zip(self.phases.iter().skip(1)) {
             for (port, name) in before.masters.iter().filter(|master| !phase.masters.contains(master)) {
                 let lost = self.lost(phase.writes.clone()).filter(|write| write.port == *port);
-                losses.push((name.as_str(), lost.collect()));
+                losses.push(Loss { incident: &phase.title, master: name, writes: lost.collect() });
             }
         }
         losses
@@ -133,7 +147,7 @@ impl Record {
 
     /// The number of lost writes that no failover explains.
     pub(super) fn forbidden_losses(&self) -> usize {
-        let allowed: usize = self.allowed_losses().iter().map(|(_, lost)| lost.len()).sum();
+        let allowed: usize = self.allowed_losses().iter().map(|loss| loss.writes.len()).sum();
         self.account.as_ref().map_or(0, |account| account.lost.len()) - allowed
     }
 }

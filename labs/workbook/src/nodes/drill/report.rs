@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use colored::Colorize;
 
-use super::record::{Phase, Record};
+use super::record::{Loss, Phase, Record};
 use super::{Scope, stages};
 use crate::exercises::{self, Exercise};
 use crate::nodes::exercise_calls::Credit;
@@ -20,7 +20,7 @@ pub(super) fn title(record: &Record) -> String {
 }
 
 /// The log lines that credit the learner's code, in order. Identical messages from several nodes are merged.
-pub(super) fn log_lines(credits: &BTreeSet<Credit>) -> String {
+pub(super) fn log_lines(credits: &BTreeSet<Credit>) -> Vec<String> {
     let mut decisions: Vec<(&str, BTreeSet<&str>)> = Vec::new();
     for Credit { node, message, .. } in credits {
         match decisions.iter_mut().find(|(other, _)| other == message) {
@@ -28,14 +28,8 @@ pub(super) fn log_lines(credits: &BTreeSet<Credit>) -> String {
             None => decisions.push((message, BTreeSet::from([&**node]))),
         }
     }
-    let mut text = "\n  Decisions by your code, from the nodes' logs:\n".to_string();
-    if decisions.is_empty() {
-        text += "\n      none";
-    }
-    for (message, nodes) in decisions {
-        text += &format!("\n      {}: {message}", Vec::from_iter(nodes).join(", "));
-    }
-    text
+    let line = |(message, nodes)| format!("{}: {message}", Vec::<&str>::from_iter(nodes).join(", "));
+    decisions.into_iter().map(line).collect()
 }
 
 /// The report of all stages. `elsewhere` has the exercises that ran in the experiments, and `authors` says
@@ -49,7 +43,6 @@ pub(super) fn render(
     let mut text = String::new();
     for record in records {
         text += &format!("\n  {}\n\n{}", format!("Report: {}", title(record)).bold(), table(record));
-        text += &losses(record);
         text += &decisions(record, authors);
     }
     let ran = BTreeSet::from_iter(records.iter().flat_map(|record| &record.ran).chain(elsewhere).copied());
@@ -88,17 +81,17 @@ fn table(record: &Record) -> String {
     text
 }
 
-/// Explains why the promises allow each loss.
-fn losses(record: &Record) -> String {
+/// The lost writes of all stages, and why the promises allow each loss.
+pub(super) fn losses(records: &[Record]) -> String {
     let mut text = String::new();
-    for (master, lost) in record.allowed_losses() {
+    for Loss { incident, master, writes: lost } in records.iter().flat_map(Record::allowed_losses) {
         let Some((first, last)) = lost.first().zip(lost.last()) else { continue };
         let (count, span) = (writes(lost.len()), seconds(last.done_ms - first.sent_ms));
         let sentence = format!(
             "{master} acknowledged {count} in {span} that its replica never received, and was then replaced. The \
              promises allow this loss, because replication is asynchronous."
         );
-        text += &format!("\n{}", paragraph(&sentence, 4));
+        text += &format!("\n  {}\n\n{}", format!("Lost writes: {incident}").bold(), paragraph(&sentence, 4));
     }
     text
 }
@@ -210,6 +203,18 @@ mod tests {
         record.phases[1].credits.extend(log.iter().filter_map(|line| Credit::parse("sentinel-1", line)));
         record.ran.insert((5, 1));
         terminal::plain(&render(&[record], &BTreeSet::new(), &authors, Scope::Lab(5)))
+    }
+
+    #[test]
+    fn a_loss_is_explained_under_the_name_of_its_incident() {
+        let expected = "
+  Lost writes: master crashes
+
+    master acknowledged 2 writes in 0.2 s that its replica never received, and
+    was then replaced. The promises allow this loss, because replication is
+    asynchronous.
+";
+        assert_eq!(terminal::plain(&losses(&[Record::example(&[]), Record::example(&[2, 3])])), expected);
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! The end of a drill's report. Its last line claims no more than was tried.
+//! The end of a drill's report: the lost writes, and the verdict. Its last line claims no more than was tried.
 
 use std::path::Path;
 
@@ -6,11 +6,17 @@ use colored::Colorize;
 
 use super::promises::{self, Target};
 use super::record::Record;
-use super::report::{paragraph, writes};
+use super::report::{losses, paragraph, writes};
 use crate::exercises::{self, Exercise};
+
+const SKIPPED: &str = "\n  The clean incidents were skipped, because an experiment had already failed.";
 
 /// `failing` has the learner's exercises that fail their tests, and `logs` is the folder of the stages' logs.
 pub(super) fn render(records: &[Record], targets: &[Target], failing: &[&Exercise], logs: &Path) -> String {
+    losses(records) + &verdict(records, targets, failing, logs)
+}
+
+fn verdict(records: &[Record], targets: &[Target], failing: &[&Exercise], logs: &Path) -> String {
     // Lab 11 states no promises.
     let tally =
         if targets.is_empty() { String::new() } else { format!(" {}.", promises::report::tally(targets)) };
@@ -23,7 +29,13 @@ pub(super) fn render(records: &[Record], targets: &[Target], failing: &[&Exercis
     }
 
     if targets.iter().any(Target::is_broken) {
-        return format!("\n  {}{tally}{}", "Broken promise.".red().bold(), failing_tests("Also,", failing));
+        let label = match targets.iter().find_map(Target::node_failure) {
+            Some(failure) if failure.is_hang() => "A node stopped answering.",
+            Some(_) => "A node panicked.",
+            None => "Broken promise.",
+        };
+        let skipped = if records.is_empty() { SKIPPED } else { "" };
+        return format!("{skipped}\n  {}{tally}{}", label.red().bold(), failing_tests("Also,", failing));
     }
     let sum = |count: fn(&Record) -> usize| records.iter().map(count).sum::<usize>();
     let acknowledged = writes(sum(|record| record.acknowledged(0..record.writes.len())));
@@ -91,7 +103,9 @@ fn suspects(failing: &[&Exercise], record: &Record) -> String {
     );
     failing.sort_by_key(|exercise| !record.has_run(&exercise.id));
     let Some(first) = failing.first() else {
-        let advice = if record.ran.is_empty() {
+        let advice = if record.node_failure().is_some() {
+            "Your exercises pass their tests, so the tests miss this case. The logs show your code's decisions."
+        } else if record.ran.is_empty() {
             "None of your exercises fails its test, and no node reports that it ran your code. If the machine was very busy, try again."
         } else {
             "Your exercises pass their tests. If the machine was very busy, try again. Otherwise your code may have a \
@@ -131,7 +145,8 @@ mod tests {
 
     #[test]
     fn the_last_line_names_an_exercise_that_fails_although_the_nodes_survived() {
-        let expected = "\n  Recovered. 8 writes acknowledged, 2 lost in failovers.";
+        let losses = terminal::plain(&losses(&[Record::example(&[2, 3])]));
+        let expected = losses + "\n  Recovered. 8 writes acknowledged, 2 lost in failovers.";
         assert_eq!(text(Record::example(&[2, 3]), &[]), expected);
         let exercise = Exercise { id: "5.3".into(), ..Exercise::default() };
         assert_eq!(

@@ -3,21 +3,27 @@
 use colored::Colorize;
 
 use super::run::Finding;
-use super::{Target, Trial, Untested};
+use super::{Target, Trial, Untested, blame};
 use crate::exercises::Exercise;
-use crate::nodes::drill::report::paragraph;
 use crate::nodes::riddle::plain;
-use crate::nodes::shell;
+use crate::nodes::{log, shell};
 use crate::repo::Repo;
 
 /// The exercise whose suggestion is preferred, because its mistake ends in a split brain.
 const BEST_TO_BREAK: &str = "5.2";
 
+/// The height of a timeline, with which the whole report of one broken promise fits a screen.
+const TIMELINE_ROWS: usize = 13;
+
 /// What the experiments say about one promise.
 enum Verdict<'a> {
     Kept(&'a Trial),
-    Broken(&'a Trial, Vec<String>),
+    Broken(&'a Trial, &'a [String]),
+    /// A node hung or panicked.
+    NodeFailed(&'a Trial, String),
     Inconclusive(String),
+    /// The drill ended early, because a node had hung.
+    Skipped,
     Untested(&'a Untested),
 }
 
@@ -25,16 +31,20 @@ fn verdict<'a>(target: &'a Target, all: &[Target]) -> Verdict<'a> {
     if let Some(untested) = &target.untested {
         return Verdict::Untested(untested);
     }
+    if let Some((trial, failure)) =
+        target.trials.iter().find_map(|trial| Some((trial, trial.node_failure()?)))
+    {
+        return Verdict::NodeFailed(trial, failure.to_string());
+    }
     for trial in &target.trials {
-        let story = match &trial.finding {
-            Finding::Broken(story) => story.clone(),
-            Finding::NodeFailed(failure) => vec![failure.to_string()],
-            Finding::Kept | Finding::Inconclusive(_) => continue,
-        };
+        let Finding::Broken(story) = &trial.finding else { continue };
         return match spoiler(trial, all) {
             Some(other) => Verdict::Inconclusive(format!("its experiment needs \"{}\"", other.promise.name)),
             None => Verdict::Broken(trial, story),
         };
+    }
+    if target.trials.iter().any(|trial| trial.is_skipped) {
+        return Verdict::Skipped;
     }
     let doubt = target.trials.iter().find_map(|trial| match &trial.finding {
         Finding::Inconclusive(reason) => Some(reason.clone()),
@@ -43,67 +53,103 @@ fn verdict<'a>(target: &'a Target, all: &[Target]) -> Verdict<'a> {
     doubt.map_or(Verdict::Kept(&target.trials[0]), Verdict::Inconclusive)
 }
 
-/// The index of the first promise that the report shows as broken.
-pub(super) fn first_broken(targets: &[Target]) -> Option<usize> {
-    targets.iter().position(|target| matches!(verdict(target, targets), Verdict::Broken(..)))
+/// The index of the broken promise whose run the report shows. That is the first one, but a promise whose own
+/// exercise fails its test takes precedence, because its experiment was made for that mistake.
+pub(super) fn featured(targets: &[Target], failing: &[&str]) -> Option<usize> {
+    let is_broken = |index: &usize| matches!(verdict(&targets[*index], targets), Verdict::Broken(..));
+    let has_failing_exercise =
+        |index: &usize| targets[*index].promise.exercise.as_deref().is_some_and(|id| failing.contains(&id));
+    (0..targets.len()).filter(is_broken).min_by_key(|index| !has_failing_exercise(index))
 }
 
 /// Another promise that the same code has broken, and without which this trial fails anyway.
 fn spoiler<'a>(trial: &Trial, all: &'a [Target]) -> Option<&'a Target> {
     let spoiled_by = &trial.experiment.recipe.as_ref()?.spoiled_by;
     let shares_code = |other: &Trial| other.choices.iter().any(|choice| trial.choices.contains(choice));
-    let has_broken =
-        |target: &Target| target.trials.iter().any(|other| other.is_broken() && shares_code(other));
+    let has_broken = |target: &Target| {
+        target.trials.iter().any(|other| matches!(other.finding, Finding::Broken(_)) && shares_code(other))
+    };
     all.iter().find(|target| spoiled_by.contains(&target.promise.id) && has_broken(target))
 }
 
-/// A line for each promise, and the story of each broken one. Unless `lists_unwritten` is set, the promises
-/// of unwritten exercises share one line.
+/// A line for each promise that was tried, and the story of each broken one. Failures come last, so that they
+/// stay on the screen, and the very last has a timeline. `failing` has the exercises that fail their tests.
 pub(in crate::nodes::drill) fn render(
     repo: &Repo,
     targets: &[Target],
-    exercises: &[&Exercise],
-    lists_unwritten: bool,
+    written: &[&Exercise],
+    failing: &[&str],
 ) -> String {
-    let is_listed = |target: &&Target| lists_unwritten || target.untested != Some(Untested::Unwritten);
-    let mut text: String =
-        targets.iter().filter(is_listed).map(|target| entry(repo, target, targets, exercises)).collect();
-    let unlisted = targets.len() - targets.iter().filter(is_listed).count();
-    if unlisted > 0 {
-        text += &item("-", &format!("{} not tested: their exercises are not written.", promises(unlisted)));
+    let featured = featured(targets, failing);
+    let is_direct =
+        |index: usize| !targets[index].trials.iter().any(|trial| blame::is_elsewhere(trial, failing));
+    let (mut text, mut failures, mut last) = (String::new(), String::new(), String::new());
+    let (mut unwritten, mut skipped) = (0, 0);
+    for (index, target) in targets.iter().enumerate() {
+        let verdict = verdict(target, targets);
+        let name = name(target, &verdict, failing);
+        let cross = |text: &str| item(&"✗".red().bold().to_string(), &format!("{name}: {text}"));
+        let cause = |trial: &Trial| {
+            let sentence = blame::sentence(trial, written, failing);
+            format!("{}        Logs: {}\n", paragraph(&sentence, 8), shell::path(repo, &trial.folder))
+        };
+        match verdict {
+            Verdict::Kept(trial) => {
+                text += &item(&"✓".green().to_string(), &format!("{name}: {}.", trial.experiment.kept));
+            }
+            Verdict::Untested(Untested::Unwritten) => unwritten += 1,
+            Verdict::Skipped => skipped += 1,
+            Verdict::Untested(Untested::Impossible(why)) => {
+                text += &item("-", &format!("{name}: not tested here, because {why}."));
+            }
+            Verdict::Inconclusive(why) => {
+                let sentence = format!("{name}: inconclusive, because {}.", why.trim_end_matches(['.', ':']));
+                text += &item(&"?".yellow().to_string(), &sentence);
+            }
+            Verdict::NodeFailed(trial, failure) => failures += &(cross(&failure) + &cause(trial)),
+            Verdict::Broken(trial, story) if featured == Some(index) => {
+                let (timeline, command) = timeline(repo, trial).unwrap_or_default();
+                last = [cross("broken."), timeline, paragraph(&story.join(" "), 8), cause(trial), command]
+                    .concat();
+            }
+            // The story would describe the experiment's own exercise, which is not the cause.
+            Verdict::Broken(trial, _)
+                if blame::is_elsewhere(trial, failing) && featured.is_some_and(is_direct) =>
+            {
+                failures += &cross("broken as a side effect.");
+            }
+            Verdict::Broken(trial, story) => {
+                failures += &[cross("broken."), paragraph(&story.join(" "), 8), cause(trial)].concat();
+            }
+        }
     }
-    if text.is_empty() { text } else { format!("\n  {}\n\n{text}", "Promises".bold()) }
+
+    for (count, reason) in [(unwritten, "not written yet"), (skipped, "the drill ended when a node hung")] {
+        if count > 0 {
+            text += &item("-", &format!("{} not tested: {reason}.", promises(count)));
+        }
+    }
+    if targets.is_empty() { text } else { format!("\n  {}\n\n{text}{failures}{last}", "Promises".bold()) }
 }
 
-fn entry(repo: &Repo, target: &Target, all: &[Target], exercises: &[&Exercise]) -> String {
+/// Such as "a majority of all (5.2)". After a failure, the exercise is one that is to blame.
+fn name(target: &Target, verdict: &Verdict<'_>, failing: &[&str]) -> String {
     let own = target.promise.exercise.as_deref().unwrap_or_default();
-    // A learner may have written only an exercise that the promise's own one relies on.
-    let id = if has_own_exercise(target) {
-        own
-    } else {
-        target.trials.first().map_or(own, |trial| &trial.choices[0])
+    let ids = match verdict {
+        Verdict::Broken(trial, _) | Verdict::NodeFailed(trial, _) => blame::suspects(trial, failing),
+        // A learner may have written only an exercise that the promise's own one relies on.
+        _ => target.trials.iter().flat_map(|trial| &trial.choices).map(String::as_str).collect(),
     };
-    let name = format!("{} ({id})", plain(&target.promise.name));
-    match verdict(target, all) {
-        Verdict::Kept(trial) => {
-            item(&"✓".green().to_string(), &format!("{name}: {}.", trial.experiment.kept))
-        }
-        Verdict::Untested(Untested::Unwritten) => {
-            item("-", &format!("{name}: not tested, because it is not written."))
-        }
-        Verdict::Untested(Untested::Impossible(why)) => {
-            item("-", &format!("{name}: not tested here, because {why}."))
-        }
-        Verdict::Inconclusive(why) => item(
-            &"?".yellow().to_string(),
-            &format!("{name}: inconclusive, because {}.", why.trim_end_matches(['.', ':'])),
-        ),
-        Verdict::Broken(trial, story) => {
-            let heading = item(&"✗".red().bold().to_string(), &format!("{name}: broken."));
-            let lines = paragraph(&story.join(" "), 8) + &paragraph(&deciders(trial, exercises), 8);
-            format!("{heading}{lines}        Logs: {}\n", shell::path(repo, &trial.folder))
-        }
-    }
+    let id = ids.first().filter(|_| !ids.contains(&own)).unwrap_or(&own);
+    format!("{} ({id})", plain(&target.promise.name))
+}
+
+/// What the nodes of a trial did, and a line with the command that shows all of it. Many experiments only send
+/// commands, and have no timeline.
+fn timeline(repo: &Repo, trial: &Trial) -> Option<(String, String)> {
+    let rows = log::timeline(repo, &trial.folder, TIMELINE_ROWS)?;
+    let command = format!("cargo workbook cluster log --all {}", shell::path(repo, &trial.folder));
+    Some((format!("\n{rows}\n\n"), format!("        All rows: {command}\n")))
 }
 
 fn has_own_exercise(target: &Target) -> bool {
@@ -114,14 +160,10 @@ fn has_own_exercise(target: &Target) -> bool {
         .any(|id| target.promise.exercise.as_ref() == Some(id))
 }
 
-/// Names the learner's exercises that ran in a broken trial. The rest of its nodes was the reference.
-fn deciders(trial: &Trial, exercises: &[&Exercise]) -> String {
-    let title =
-        |id: &str| exercises.iter().find(|exercise| exercise.id == id).map(|found| &found.display_title);
-    match (&trial.choices[..], title(&trial.choices[0])) {
-        ([id], Some(title)) => format!("Exercise {id} ({title}) decides this."),
-        (ids, _) => format!("These exercises decide this: {}.", ids.join(", ")),
-    }
+/// Wraps to the terminal's width, because stories are long and rows are scarce.
+fn paragraph(text: &str, indent: usize) -> String {
+    let width = terminal::columns().map_or(78, |columns| columns.clamp(40, 100) - 1);
+    terminal::wrap(text, width - indent).iter().map(|line| format!("{:indent$}{line}\n", "")).collect()
 }
 
 /// A line that begins with a mark, and continues below its text.
@@ -136,8 +178,9 @@ pub(in crate::nodes::drill) fn tally(targets: &[Target]) -> String {
     };
     let others = [
         (count(|verdict| matches!(verdict, Verdict::Broken(..))), "broken"),
+        (count(|verdict| matches!(verdict, Verdict::NodeFailed(..))), "failed"),
         (count(|verdict| matches!(verdict, Verdict::Inconclusive(_))), "inconclusive"),
-        (count(|verdict| matches!(verdict, Verdict::Untested(_))), "not tested"),
+        (count(|verdict| matches!(verdict, Verdict::Untested(_) | Verdict::Skipped)), "not tested"),
     ];
     let others =
         others.iter().filter(|(count, _)| *count > 0).map(|(count, what)| format!(", {count} {what}"));
@@ -149,30 +192,29 @@ fn promises(count: usize) -> String {
     format!("{count} {}", if count == 1 { "promise" } else { "promises" })
 }
 
-/// Suggests a change of one line that breaks a kept promise.
+/// Suggests a change of one line that breaks a kept promise. It names neither the promise nor the damage,
+/// because the reader is to predict them.
 pub(in crate::nodes::drill) fn suggestion(targets: &[Target], exercises: &[&Exercise]) -> String {
     let kept = targets.iter().filter(|target| matches!(verdict(target, targets), Verdict::Kept(_)));
     let candidates = kept.filter(|target| has_own_exercise(target)).filter_map(|target| {
         let exercise =
             exercises.iter().find(|exercise| target.promise.exercise.as_ref() == Some(&exercise.id))?;
         let change = target.trials.iter().find_map(|trial| trial.experiment.suggestion.as_ref())?;
-        Some((&target.promise, exercise, change))
+        Some((*exercise, change))
     });
-    let best = candidates.min_by_key(|(_, exercise, _)| (exercise.id != BEST_TO_BREAK, !exercise.core));
-    let Some((promise, Exercise { id, .. }, change)) =
-        best.map(|(promise, exercise, change)| (promise, *exercise, change))
-    else {
-        return String::new();
-    };
+    let best = candidates.min_by_key(|(exercise, _)| (exercise.id != BEST_TO_BREAK, !exercise.core));
+    let Some((Exercise { id, .. }, change)) = best else { return String::new() };
 
     let lab = crate::exercises::number(id).0;
-    let watch = format!("Watch the line \"{}\". {}", plain(&promise.name), plain(&promise.breaks));
     let steps = [
         item("1.", &format!("Save your answer: cargo workbook checkpoint {id}")),
         item("2.", &format!("In exercise {id}, {change}.")),
-        item("3.", &format!("Predict what the nodes will do. Then: cargo workbook drill {lab}")),
-        item("4.", &watch),
+        item("3.", "Predict what the nodes will do."),
+        item("4.", &format!("Check your prediction: cargo workbook drill {lab}")),
         item("5.", &format!("Restore your answer: cargo workbook undo {id}")),
     ];
     format!("\n  {}\n\n{}", "Now break it, with one line".bold(), steps.concat())
 }
+
+#[cfg(test)]
+mod tests;
