@@ -80,16 +80,6 @@ pub(crate) struct Options {
     /// The language of the book: en, or zh-CN for Chinese beside English
     #[arg(long, default_value = ENGLISH)]
     language: String,
-    /// Do not build the evening's tests and the drills in the background
-    #[arg(long)]
-    no_build_ahead: bool,
-}
-
-/// What the options ask for.
-struct Setup {
-    plan: Plan,
-    book: BookServer,
-    builds_ahead: bool,
 }
 
 /// Serves the book and runs the nodes, by default a cluster of six.
@@ -98,7 +88,6 @@ pub(crate) fn start(repo: &Repo, options: &Options) -> Result<()> {
     let translation = book_server::translation(repo, &options.language)?;
     let lock = locks::nodes(repo)?;
     let book = BookServer { port: ports::for_book(repo, options.book_port)?, translation };
-    let setup = Setup { plan, book, builds_ahead: !options.no_build_ahead };
     let (stop, stopped) = mpsc::channel();
     // A parent program cannot press Ctrl-C, so it closes standard input instead.
     if env::var(EXIT_WITH_PARENT).is_ok_and(|value| value == "1") {
@@ -110,7 +99,7 @@ pub(crate) fn start(repo: &Repo, options: &Options) -> Result<()> {
     .context("cannot listen for Ctrl-C")?;
     let mut processes = Processes::default();
     let mut has_nodes = false;
-    let served = serve(repo, &setup, lock, &mut processes, &mut has_nodes, &stopped);
+    let served = serve(repo, &plan, &book, lock, &mut processes, &mut has_nodes, &stopped);
     let was_stopped = served.is_ok() || stopped.try_recv().is_ok();
     if was_stopped {
         say!("\n  Stopping {}the book.", if has_nodes { "the nodes and " } else { "" });
@@ -133,13 +122,13 @@ pub(crate) fn start(repo: &Repo, options: &Options) -> Result<()> {
 /// the nodes are ready, and releases `lock` then or when they have failed.
 fn serve(
     repo: &Repo,
-    setup: &Setup,
+    plan: &Plan,
+    book: &BookServer,
     lock: File,
     processes: &mut Processes,
     has_nodes: &mut bool,
     stopped: &Receiver<()>,
 ) -> Result<()> {
-    let Setup { plan, book, builds_ahead } = setup;
     say!("\n  Starting the book, then {}.", plan.describe());
     say!("  Missing parts are built first.\n");
     processes.0.push(serve_book(repo, book)?);
@@ -153,9 +142,7 @@ fn serve(
         Ok(mut nodes) => {
             processes.0.append(&mut nodes.0);
             *has_nodes = true;
-            if *builds_ahead {
-                build_ahead = BuildAhead::start(repo);
-            }
+            build_ahead = BuildAhead::start(repo);
             greet(repo, plan, book, build_ahead.is_some());
         }
         // Ctrl-C also ends the build and the nodes, perhaps before our handler has run.

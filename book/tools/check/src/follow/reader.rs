@@ -40,8 +40,7 @@ impl<'a> Reader<'a> {
     pub(super) fn start(tree: &Tree, options: &'a Options) -> Result<Reader<'a>> {
         let open = |name| Terminal::open(options.shell, tree, name);
         let mut book = open("start")?;
-        // A build in the background would compete with the sessions, and few of them need its results.
-        book.paste(&format!("{START} --no-build-ahead"))?;
+        book.paste(START)?;
         watch(&mut book, &Regex::new("Ctrl-C stops")?).context(START)?;
         Ok(Reader { options, terminal: open("terminal")?, second: open("second-terminal")?, book })
     }
