@@ -63,7 +63,11 @@ pub(crate) fn score_restored(repo: &Repo, name: LabName) -> Result<()> {
     scoring::failing_now(repo, &lab, vec![id.clone()])?;
 
     let progress = Progress::load(repo)?;
-    if progress.passed(&id) && !history::stale(repo, &lab, &progress)?.contains(&id) {
+    if history::stale(repo, &lab, &progress)?.contains(&id) {
+        // The lab does not compile, and the compiler has just said why.
+        return Ok(());
+    }
+    if progress.passed(&id) {
         say!("  {id} passes its test.");
         return Ok(());
     }
