@@ -20,8 +20,9 @@ use super::section_servers::SectionServers;
 use super::shape::{Node, Plan, Shape, UpOptions};
 use super::without::Without;
 use super::{
-    action_log, client, cluster_members, command, discovery, end_of_input, faults, locks, log, log_path,
-    nodes_folder, partition, ports, process, sentinels, status, storage, wait_until, wait_until_ready,
+    CLIENTS_FOLDER, EXPERIMENTS_FOLDER, action_log, client, cluster_members, command, discovery,
+    end_of_input, faults, locks, log, log_path, nodes_folder, partition, ports, process, sentinels, status,
+    storage, wait_until, wait_until_ready,
 };
 use crate::repo::{self, Repo};
 
@@ -55,7 +56,7 @@ pub(crate) fn run(repo: &Repo, task: &Task) -> Result<()> {
             }
             let _lock = locks::nodes(repo)?;
             let plan = Plan::load(repo).filter(|_| !after_input);
-            let stopped = down(repo);
+            let stopped = stop_drill_processes(repo) + down(repo);
             // The clean-up after a drill stops only the drill's nodes.
             #[cfg(unix)]
             let stopped = stopped + if *after_input { 0 } else { super::scratch::servers::stop(repo)? };
@@ -207,6 +208,19 @@ pub(super) fn down(repo: &Repo) -> usize {
     stopped
 }
 
+/// Kills the experiments' nodes and the clients that a killed drill has left, and returns their number. They
+/// exit with the drill by themselves, unless they are frozen or in an endless loop.
+fn stop_drill_processes(repo: &Repo) -> usize {
+    let folders = [EXPERIMENTS_FOLDER, CLIENTS_FOLDER].map(|name| nodes_folder(repo).join(name));
+    let pids = folders.iter().flat_map(|folder| process::programs_below(folder));
+    let killed = Vec::from_iter(pids.filter(|&pid| process::signal(pid, Signal::Kill).is_ok()));
+    for &pid in &killed {
+        wait_until(40, || process::has_exited(pid) != Some(false));
+        say!("  stopped process {pid} of a drill");
+    }
+    killed.len()
+}
+
 /// Like [`down`], but passes the line about each stopped node to `report`. Errors are still printed.
 pub(super) fn stop_all(repo: &Repo, report: impl Fn(&str)) -> usize {
     action_log::record(repo, "down", [""; 0]);
@@ -301,7 +315,7 @@ pub(super) fn watchers_and_data(nodes: &[Node]) -> (Vec<Node>, Vec<Node>) {
     nodes.iter().cloned().partition(|node| node.watches.is_some())
 }
 
-fn pid_path(repo: &Repo, name: &str) -> PathBuf {
+pub(super) fn pid_path(repo: &Repo, name: &str) -> PathBuf {
     nodes_folder(repo).join(format!("{name}.pid"))
 }
 

@@ -1,5 +1,7 @@
 //! The members of `cluster up --shape cluster`: how they form a cluster, and what each of them reports.
 
+use std::process::Command;
+
 use ::client::cluster_nodes::{self, NO_LINK, NodeLine};
 use anyhow::{Context, Result, bail};
 
@@ -21,14 +23,7 @@ pub(super) fn make_cluster(repo: &Repo, programs: &Programs, nodes: &[Node], rep
             .is_ok_and(|info| client::field(&info, "cluster_known_nodes") == Some("1"))
     };
     if nodes.iter().all(is_alone) {
-        let addresses = nodes.iter().map(|node| format!("127.0.0.1:{}", node.port));
-        let output = programs
-            .client()?
-            .args(["--cluster", "create"])
-            .args(addresses)
-            .args(["--cluster-replicas", &replicas.to_string(), "--cluster-yes"])
-            .output()
-            .context("cannot run ha-cli")?;
+        let output = create_command(programs, nodes, replicas)?.output().context("cannot run ha-cli")?;
         if !output.status.success() {
             let output = String::from_utf8_lossy(&output.stdout) + String::from_utf8_lossy(&output.stderr);
             // A node exits as soon as it calls an unwritten exercise.
@@ -49,6 +44,14 @@ pub(super) fn make_cluster(repo: &Repo, programs: &Programs, nodes: &[Node], rep
     };
     wait_until(READY_TRIES, || nodes.iter().all(is_ready));
     Ok(())
+}
+
+/// The command that makes a cluster of new nodes.
+pub(super) fn create_command(programs: &Programs, nodes: &[Node], replicas: usize) -> Result<Command> {
+    let mut command = programs.client()?;
+    command.args(["--cluster", "create"]).args(nodes.iter().map(|node| format!("127.0.0.1:{}", node.port)));
+    command.args(["--cluster-replicas", &replicas.to_string(), "--cluster-yes"]);
+    Ok(command)
 }
 
 pub(super) const SLOTS: u16 = 16384;

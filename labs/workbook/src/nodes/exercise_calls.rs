@@ -77,6 +77,12 @@ impl Credit {
         message.contains("by your code").then_some(Credit { when, node, message })
     }
 
+    /// All exercises that the line names.
+    pub(super) fn exercises(&self) -> impl Iterator<Item = (u32, u32)> {
+        let credits = self.message.split("by your code (").skip(1).filter_map(|rest| rest.split_once(')'));
+        credits.map(|(id, _)| exercises::number(id))
+    }
+
     /// The exercises that made the logged decision. Empty if the line only reports an exercise's first call.
     pub(super) fn deciders(&self) -> impl Iterator<Item = (u32, u32)> {
         let credits = self.message.split("by your code (").skip(1).filter_map(|rest| rest.split_once(')'));

@@ -63,6 +63,10 @@ const TEST_FOLDER: &str = "WORKBOOK_NODES";
 /// The name of a scratch folder in `target`, without its number.
 const SCRATCH_PREFIX: &str = "scratch-";
 
+/// The folders, in the nodes' folder, in which a drill runs its experiments and its clients.
+const EXPERIMENTS_FOLDER: &str = "experiments";
+const CLIENTS_FOLDER: &str = "clients";
+
 /// How many times to poll a node for readiness, and the interval between polls.
 const READY_TRIES: u32 = 150;
 const PAUSE: Duration = Duration::from_millis(50);

@@ -1,24 +1,36 @@
-//! The client of a drill: `ha-cli --tally --json`, which appends numbers to lists and reads them back at the
-//! end.
+//! The clients of a drill: `ha-cli --tally --json`, which appends numbers to lists and reads them back at the
+//! end, and `ha-cli --cluster`. Both may run the learner's code, so the watchdog watches them too.
 
-use std::fs::File;
+use std::fs::{self, File};
 use std::io::{self, BufRead, BufReader};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{self, Receiver, TryRecvError};
 use std::thread;
 
+use anyhow::{Context, Result, ensure};
 use serde::Deserialize;
 
+use super::is_interrupted;
+use super::node_failure::{Pulse, Watchdog};
 use super::record::{Account, Record, Write};
+use crate::nodes::programs::Programs;
 use crate::nodes::shape::Node;
-use crate::nodes::{EXIT_WITH_PARENT, sentinels};
+use crate::nodes::{
+    CLIENTS_FOLDER, EXIT_WITH_PARENT, cluster_members, log_tail, nodes_folder, sentinels, wait_until,
+};
+use crate::repo::Repo;
 
 /// The number of lists that the client writes to in turn.
 pub(super) const LISTS: usize = 16;
 
 /// Seconds between two writes.
 const INTERVAL: &str = "0.01";
+
+/// How many poll intervals the creation of a cluster may take.
+const CREATION_PAUSES: u32 = 1400;
 
 #[derive(Deserialize)]
 #[serde(untagged)]
@@ -37,6 +49,49 @@ impl Drop for Process {
     }
 }
 
+/// The working directory of a client that logs to this file. `cluster down` recognises a client by it.
+fn working_directory(log: &Path) -> io::Result<PathBuf> {
+    let folder = log.with_file_name(CLIENTS_FOLDER);
+    fs::create_dir_all(&folder).map(|()| folder)
+}
+
+/// Starts `ha-cli --cluster`, with all output in `log`.
+pub(super) fn start_tool(
+    mut command: Command,
+    name: &str,
+    log: &Path,
+    watchdog: &Watchdog,
+) -> io::Result<Process> {
+    let output = File::create(log)?;
+    command.current_dir(working_directory(log)?);
+    let child = command.stdin(Stdio::null()).stdout(output.try_clone()?).stderr(output).spawn()?;
+    watchdog.add(name, child.id(), log, Pulse::Log);
+    Ok(Process(child))
+}
+
+/// Makes a cluster of new nodes. The tool would wait for ever for a node that has failed.
+pub(super) fn create_cluster(
+    repo: &Repo,
+    programs: &Programs,
+    nodes: &[Node],
+    replicas: usize,
+    watchdog: &Watchdog,
+) -> Result<()> {
+    let log = nodes_folder(repo).join("create.txt");
+    let command = cluster_members::create_command(programs, nodes, replicas)?;
+    let mut tool =
+        start_tool(command, "ha-cli --cluster create", &log, watchdog).context("cannot run ha-cli")?;
+
+    let mut status = None;
+    wait_until(CREATION_PAUSES, || {
+        status = tool.0.try_wait().ok().flatten();
+        status.is_some() || is_interrupted() || watchdog.failure().is_some()
+    });
+    let is_created = status.is_some_and(|status| status.success());
+    ensure!(is_created, "the cluster could not be created:\n{}", log_tail(&log));
+    Ok(())
+}
+
 pub(super) struct Client {
     process: Process,
     lines: Receiver<Line>,
@@ -44,7 +99,12 @@ pub(super) struct Client {
 
 impl Client {
     /// Starts writing to these nodes. Errors go to `log`.
-    pub(super) fn start(mut command: Command, nodes: &[Node], log: &Path) -> io::Result<Client> {
+    pub(super) fn start(
+        mut command: Command,
+        nodes: &[Node],
+        log: &Path,
+        watchdog: &Watchdog,
+    ) -> io::Result<Client> {
         let sentinel = nodes.iter().find(|node| node.watches.is_some());
         command.args(["--tally", "--json", "-i", INTERVAL]);
         command.args(["-p", &sentinel.unwrap_or(&nodes[0]).port.to_string()]);
@@ -53,16 +113,22 @@ impl Client {
         } else if nodes[0].in_cluster {
             command.arg("-c");
         }
-        command.env(EXIT_WITH_PARENT, "1");
+        command.env(EXIT_WITH_PARENT, "1").current_dir(working_directory(log)?);
         let mut child =
             command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(File::create(log)?).spawn()?;
         let output = BufReader::new(child.stdout.take().expect("standard output is piped"));
+        let count = Arc::new(AtomicU64::new(0));
+        watchdog.add("The client", child.id(), log, Pulse::Counter(Arc::clone(&count)));
+
         let (sender, lines) = mpsc::channel();
         thread::spawn(move || {
             // Lines that are not JSON come from a `println!` in the learner's code.
             let parsed =
                 output.lines().map_while(Result::ok).filter_map(|line| serde_json::from_str(&line).ok());
-            parsed.into_iter().try_for_each(|line| sender.send(line))
+            parsed.into_iter().try_for_each(|line| {
+                count.fetch_add(1, Ordering::Relaxed);
+                sender.send(line)
+            })
         });
         Ok(Client { process: Process(child), lines })
     }

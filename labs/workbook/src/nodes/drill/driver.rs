@@ -1,19 +1,18 @@
 //! Runs one stage with real processes, and records what happens.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs::File;
 use std::io;
 use std::path::PathBuf;
-use std::process::Stdio;
 use std::time::Duration;
 
 use colored::Colorize;
 use core_types::Frame;
 use workbook::log::Change;
 
-use super::client::{Client, LISTS, Process};
+use super::client::{Client, LISTS, create_cluster, start_tool};
 use super::health::{self, Member, Problem};
 use super::narration::Narration;
+use super::node_failure::Watchdog;
 use super::record::{Outcome, Phase, Record, Write};
 use super::stages::{Incident, Stage};
 use super::{is_interrupted, report};
@@ -50,7 +49,9 @@ pub(super) fn play(repo: &Repo, programs: &Programs, stage: &Stage, narration: &
     let nodes = stage.plan.nodes();
     let redis = nodes.iter().find(|node| node.is_redis).zip(stage.redis.as_ref());
     let redis = redis.map(|(node, version)| format!("{} is {version}", node.name));
+    cluster::forget_logs(repo, &nodes);
     let mut driver = Driver {
+        watchdog: Watchdog::start(repo, &nodes),
         repo,
         programs,
         plan: stage.plan.clone(),
@@ -66,7 +67,8 @@ pub(super) fn play(repo: &Repo, programs: &Programs, stage: &Stage, narration: &
         record: Record { shape: stage.plan.shape, redis, ..Record::default() },
     };
     narration.title(&report::title(&driver.record).bold().to_string());
-    driver.record.problem = driver.play(stage).err();
+    let result = driver.play(stage);
+    driver.record.problem = driver.diagnose(result).err();
     driver.end_progress_line(if is_interrupted() { "interrupted" } else { "failed" });
     driver.update_record();
     if !is_interrupted() {
@@ -83,6 +85,7 @@ struct Driver<'a> {
     narration: &'a Narration,
     /// Whether the current phase's progress line still lacks its result.
     has_open_line: bool,
+    watchdog: Watchdog,
     client: Option<Client>,
     /// The node that has crashed, is cut off, or has lost its files.
     victim: Option<Node>,
@@ -107,7 +110,10 @@ impl Driver<'_> {
         for (incident, announcement) in &stage.incidents {
             self.narration.line(&format!("\n  {announcement}\n"));
             self.inject(*incident)?;
-            self.checkpoint().inspect_err(|_| self.print_nodes("Final state:"))?;
+            let result = self.checkpoint();
+            // The table would take a node that has failed for a problem of the network.
+            self.diagnose(Ok(()))?;
+            result.inspect_err(|_| self.print_nodes("Final state:"))?;
         }
         self.print_nodes("Final state:");
         self.client.iter_mut().for_each(Client::finish);
@@ -115,18 +121,27 @@ impl Driver<'_> {
         self.wait(|driver| has_account(driver).then_some(()).ok_or(Problem::Unfinished("Reading back")))
     }
 
+    /// A hang or a panic takes the place of any other result, because it causes timeouts and exits.
+    fn diagnose(&self, result: Result<(), Problem>) -> Result<(), Problem> {
+        self.watchdog.diagnose().map_or(result, |failure| Err(Problem::NodeFailed(failure)))
+    }
+
     fn start(&mut self) -> Result<(), Problem> {
-        cluster::forget_logs(self.repo, &self.nodes);
         self.plan.save(self.repo)?;
         for node in &self.nodes {
             storage::delete(self.repo, node);
             self.start_node(node)?;
         }
+        if self.nodes[0].in_cluster {
+            create_cluster(self.repo, self.programs, &self.nodes, 1, &self.watchdog)
+                .map_err(|error| self.exited_node().unwrap_or_else(|| Problem::at_startup(&error)))?;
+        }
         cluster::wait_for_discovery(self.repo, self.programs, &self.nodes)
             .map_err(|error| Problem::at_startup(&error))?;
         self.wait(|driver| health::check(&driver.nodes))?;
         let command = self.programs.client()?;
-        self.client = Some(Client::start(command, &self.nodes, &self.log("client")).map_err(cannot_run)?);
+        let client = Client::start(command, &self.nodes, &self.log("client"), &self.watchdog);
+        self.client = Some(client.map_err(cannot_run)?);
         Ok(())
     }
 
@@ -240,14 +255,13 @@ impl Driver<'_> {
     fn reshard(&mut self, from: &Node, to: &Node) -> Result<(), Problem> {
         self.begin_phase(format!("{MOVED_SLOTS} slots move to {}", to.name));
         let log = self.log("reshard");
-        let output = File::create(&log).map_err(cannot_run)?;
         let mut command = self.programs.client()?;
         command.args(["--cluster", "reshard", &format!("127.0.0.1:{}", from.port), "--cluster-yes"]);
         command.args(["--cluster-from", &self.ask(from, "CLUSTER MYID")?]);
         command.args(["--cluster-to", &self.ask(to, "CLUSTER MYID")?]);
         command.args(["--cluster-slots", &MOVED_SLOTS.to_string()]);
-        command.stdin(Stdio::null()).stdout(output.try_clone().map_err(cannot_run)?).stderr(output);
-        let mut tool = Process(command.spawn().map_err(cannot_run)?);
+        let mut tool =
+            start_tool(command, "ha-cli --cluster reshard", &log, &self.watchdog).map_err(cannot_run)?;
         if self.plan.mine.contains(&8) {
             self.record.add_runs(&IN_RESHARD);
         }
@@ -323,6 +337,10 @@ impl Driver<'_> {
             }
         }
         let credits = exercise_calls::logged(self.repo, &self.nodes);
+        // A node that has failed no longer reports its calls, but its log names some of them.
+        if matches!(self.record.problem, Some(Problem::NodeFailed(_))) {
+            self.record.ran.extend(credits.iter().flat_map(Credit::exercises));
+        }
         if let Some(phase) = self.record.phases.last_mut() {
             phase.credits.extend(credits.difference(&self.credits).cloned());
             if phase.masters.is_empty() {
@@ -337,7 +355,7 @@ impl Driver<'_> {
         self.wait_within(if has_sentinels { SENTINEL_LIMIT } else { LIMIT }, check)
     }
 
-    /// Polls until `check` succeeds, and returns its last error on timeout. Fails at once if a process exits.
+    /// Polls until `check` succeeds, and returns its last error on timeout. Fails at once if a process fails.
     fn wait_within<T>(
         &mut self,
         limit: Duration,
@@ -356,8 +374,11 @@ impl Driver<'_> {
                 return Err(Problem::Interrupted);
             }
             self.print_changes(Follower::poll);
-            let mut working = self.nodes.iter().filter(|node| Some(*node) != self.victim.as_ref());
-            working.try_for_each(|node| self.require_running(node))?;
+            if let Some(problem) =
+                self.watchdog.failure().map(Problem::NodeFailed).or_else(|| self.exited_node())
+            {
+                return Err(problem);
+            }
             if !has_client {
                 return Err(Problem::Ended("The client".into(), log_tail(&self.log("client"))));
             }
@@ -366,6 +387,12 @@ impl Driver<'_> {
                 return Err(problem);
             }
         }
+    }
+
+    /// Describes the first node that should be working, but has exited.
+    fn exited_node(&self) -> Option<Problem> {
+        let mut working = self.nodes.iter().filter(|node| Some(*node) != self.victim.as_ref());
+        working.find_map(|node| self.require_running(node).err())
     }
 
     fn require_running(&self, node: &Node) -> Result<(), Problem> {

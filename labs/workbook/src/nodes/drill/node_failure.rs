@@ -1,6 +1,16 @@
 //! A process that has hung or panicked. Unlike a timeout, a busy machine cannot explain either.
 
+mod watchdog;
+
 use std::fmt;
+use std::fs::File;
+use std::io::{Read, Seek, SeekFrom};
+use std::path::Path;
+
+pub(super) use watchdog::{Pulse, Watchdog};
+
+/// How many bytes at the end of a log are searched for a panic, which a backtrace may follow.
+const TAIL: u64 = 64 * 1024;
 
 /// A node has hung or panicked, or a client that runs the learner's code has.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -14,8 +24,30 @@ pub(super) struct NodeFailure {
 pub(super) enum Cause {
     /// The process keeps computing, but no longer answers.
     Hang,
+    /// The process keeps allocating memory, but no longer answers.
+    Allocation,
     /// The location and the message of the panic, on one line.
     Panic(String),
+    StackOverflow,
+}
+
+impl Cause {
+    /// The crash that Rust's runtime has reported at the end of this log.
+    fn in_log(path: &Path) -> Option<Cause> {
+        let mut file = File::open(path).ok()?;
+        file.seek(SeekFrom::Start(file.metadata().ok()?.len().saturating_sub(TAIL))).ok()?;
+        let mut tail = Vec::new();
+        file.take(TAIL).read_to_end(&mut tail).ok()?;
+        Cause::in_text(&String::from_utf8_lossy(&tail))
+    }
+
+    fn in_text(log: &str) -> Option<Cause> {
+        let Some((_, panic)) = log.rsplit_once(" panicked at ") else {
+            return log.contains(" has overflowed its stack").then_some(Cause::StackOverflow);
+        };
+        let location_and_message = Vec::from_iter(panic.lines().take(2)).join(" ");
+        Some(Cause::Panic(terminal::plain(&location_and_message)))
+    }
 }
 
 impl NodeFailure {
@@ -28,11 +60,25 @@ impl NodeFailure {
 impl fmt::Display for NodeFailure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let name = &self.name;
+        let hang = |activity| format!("{name} stopped answering but kept {activity}, as in an endless loop.");
         match &self.cause {
-            Cause::Hang => {
-                write!(f, "{name} stopped answering but kept using the CPU, as in an endless loop.")
-            }
+            Cause::Hang => f.write_str(&hang("using the CPU")),
+            Cause::Allocation => f.write_str(&hang("allocating memory")),
             Cause::Panic(panic) => write!(f, "{name} panicked at {}.", panic.trim_end_matches('.')),
+            Cause::StackOverflow => write!(f, "{name} overflowed its stack, as in an endless recursion."),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_log_shows_a_panic_or_a_stack_overflow() {
+        let panic = "Ready\nthread 'main' panicked at votes.rs:7:9:\nno \x1b[31mvote\nstack backtrace:\n";
+        assert_eq!(Cause::in_text(panic), Some(Cause::Panic("votes.rs:7:9: no vote".into())));
+        assert_eq!(Cause::in_text("thread 'main' has overflowed its stack\n"), Some(Cause::StackOverflow));
+        assert_eq!(Cause::in_text("Ready\n"), None);
     }
 }

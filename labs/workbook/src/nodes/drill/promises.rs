@@ -272,7 +272,7 @@ pub(super) fn calls(targets: &[Target]) -> BTreeSet<(u32, u32)> {
 }
 
 fn experiments_folder(repo: &Repo) -> PathBuf {
-    nodes_folder(repo).join("experiments")
+    nodes_folder(repo).join(crate::nodes::EXPERIMENTS_FOLDER)
 }
 
 impl Target {

@@ -35,6 +35,18 @@ pub(in crate::nodes) fn works_in(pid: u32, folder: &Path) -> bool {
     own.is_some() && own == identity(folder)
 }
 
+/// The servers and clients whose working directory is this folder, or is below it.
+pub(in crate::nodes) fn programs_below(folder: &Path) -> Vec<u32> {
+    let Ok(folder) = folder.canonicalize() else { return Vec::new() };
+    let programs = processes::running().into_iter().filter(|one| one.is_server() || one.name == "ha-cli");
+    let is_below = |pid: &u32| {
+        let own = processes::working_directory(*pid);
+        // In another container, the same path may name another folder.
+        own.is_some_and(|own| own.starts_with(&folder) && works_in(*pid, &own))
+    };
+    programs.map(|program| program.id()).filter(is_below).collect()
+}
+
 /// The server that works in this folder and listens on this port.
 pub(in crate::nodes) fn server_in(folder: &Path, port: u16) -> Option<u32> {
     let mut servers = processes::running();

@@ -12,6 +12,10 @@ pub(in crate::nodes) fn works_in(_pid: u32, _folder: &Path) -> bool {
     false
 }
 
+pub(in crate::nodes) fn programs_below(_folder: &Path) -> Vec<u32> {
+    Vec::new()
+}
+
 pub(in crate::nodes) fn server_in(_folder: &Path, _port: u16) -> Option<u32> {
     None
 }

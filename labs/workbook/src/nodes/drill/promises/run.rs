@@ -1,9 +1,11 @@
 //! Runs the steps of one experiment, and judges what the nodes did.
 
+mod expectation;
+
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use anyhow::{Result, anyhow};
+use anyhow::{Context, Result, anyhow};
 use lessons::terminal_experiments::{self, Action, Condition, Step, TerminalExperiment};
 
 use super::output::{self, RawConnection, pause_until};
@@ -22,6 +24,9 @@ const PADDING: usize = 1000;
 /// How many characters of an output a sentence quotes.
 const MAX_QUOTED: usize = 100;
 
+/// The value of `<seen>` if a node has not answered.
+const NO_REPLY: &str = "nothing";
+
 /// What an experiment has shown.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Finding {
@@ -37,6 +42,8 @@ pub(super) enum Finding {
 /// Why a step has failed.
 enum Failure {
     Broken(String),
+    /// A step that prepares the danger has had another output than expected.
+    Unexpected(String),
     Inconclusive(anyhow::Error),
 }
 
@@ -56,10 +63,11 @@ pub(super) fn run(
     let mut run = Run { testbed: Testbed::new(setup), values, connections: Vec::new(), story: Vec::new() };
     let result = run.start(experiment).map_err(Failure::from).and_then(|()| run.steps(&experiment.steps));
 
-    let finding = match (run.testbed.panic(), result) {
+    let finding = match (run.testbed.diagnose(), result) {
         (Some(failure), _) => Finding::NodeFailed(failure),
         (None, Ok(())) => Finding::Kept,
-        (None, Err(Failure::Inconclusive(error))) => Finding::Inconclusive(quote(&format!("{error:#}"))),
+        (None, Err(Failure::Unexpected(reason))) => Finding::Inconclusive(reason),
+        (None, Err(Failure::Inconclusive(error))) => Finding::Inconclusive(quote(&error.to_string())),
         (None, Err(Failure::Broken(sentence))) => match run.unplanned_tilt(experiment) {
             Some(node) => Finding::Inconclusive(format!("the machine was so busy that {node} entered TILT")),
             None => {
@@ -102,7 +110,8 @@ impl Run<'_> {
         for node in nodes {
             if node.in_cluster || node.watches.is_some() {
                 let command = if node.in_cluster { "CLUSTER MYID" } else { "SENTINEL MYID" };
-                let id = client::request(node.port, &[command])?.into_text()?;
+                let id = client::request(node.port, &[command]).and_then(client::Reply::into_text);
+                let id = id.with_context(|| format!("{} did not answer {command} with its ID", node.name))?;
                 self.values.insert(format!("{}.id", node.name), id);
             }
             self.values.insert(node.name, node.port.to_string());
@@ -112,6 +121,7 @@ impl Run<'_> {
 
     fn steps(&mut self, steps: &[Step]) -> Result<(), Failure> {
         for step in steps {
+            self.testbed.require_running()?;
             self.act(step)?;
             self.judge(step)?;
             if let Some(name) = &step.store {
@@ -135,7 +145,10 @@ impl Run<'_> {
             Action::Bytes(text) => {
                 let bytes = self.fill(text).repeat(step.times.unwrap_or(1));
                 for node in self.testbed.find(&step.on)? {
-                    self.connections.push(RawConnection::open(node.port, bytes.as_bytes(), step.bytewise)?);
+                    let connection = RawConnection::open(node.port, bytes.as_bytes(), step.bytewise);
+                    let silence =
+                        || format!("{} did not answer PING after another client's bytes", node.name);
+                    self.connections.push(connection.with_context(silence)?);
                 }
                 Ok(())
             }
@@ -173,7 +186,7 @@ impl Run<'_> {
         match (holding_time, &step.never) {
             (Some(_), _) if has_answered => Ok(()),
             (None, None) => Err(self.failure(step)),
-            _ => Err(self.surprise(step).into()),
+            _ => Err(self.surprise(step)),
         }
     }
 
@@ -184,23 +197,22 @@ impl Run<'_> {
         if step.expect.is_none() && !has_output {
             return Ok(());
         }
-        self.observe(step)?;
+        self.observe(step).map_err(|_| self.surprise(step))?;
         match &step.expect {
             Some(_) if !self.satisfies(&step.expect) => Err(self.failure(step)),
-            None if self.values["seen"].contains("(error) ") => Err(self.surprise(step).into()),
+            None if self.values["seen"].contains("(error) ") => Err(self.surprise(step)),
             _ => Ok(()),
         }
     }
 
     /// Makes the step's current output the value of `<seen>`.
     fn observe(&mut self, step: &Step) -> Result<()> {
-        self.values.insert("seen".into(), "nothing".into());
+        self.values.insert("seen".into(), NO_REPLY.into());
         let output = match &step.action {
             Action::Send(commands) | Action::Ask(commands) => {
                 let mut replies = Vec::new();
                 for node in self.testbed.find(&step.on)? {
-                    let reply = output::send(node.port, &self.fill(commands), step);
-                    replies.push(reply.map_err(|error| error.context(format!("{} is silent", node.name)))?);
+                    replies.push(output::send(node.port, &self.fill(commands), step)?);
                 }
                 replies.join("\n")
             }
@@ -222,24 +234,40 @@ impl Run<'_> {
     }
 
     fn failure(&self, step: &Step) -> Failure {
-        let broken = step.broken.as_ref().map(|sentence| Failure::Broken(self.sentence(sentence)));
-        broken.unwrap_or_else(|| self.surprise(step).into())
+        let Some(broken) = &step.broken else { return self.surprise(step) };
+        let is_told = broken.contains("<seen>") || expectation::judges_log_lines(step);
+        let outcome = if is_told { String::new() } else { format!(", but {}", self.outcome(step)) };
+        Failure::Broken(format!("{} Expected {}{outcome}.", self.sentence(broken), self.expectation(step)))
     }
 
-    /// Says how the nodes departed from the course of the experiment.
-    fn surprise(&self, step: &Step) -> anyhow::Error {
+    /// Says how the nodes departed from the plan of the experiment.
+    fn surprise(&self, step: &Step) -> Failure {
+        let (expectation, outcome) = (self.expectation(step), self.outcome(step));
+        Failure::Unexpected(format!("the experiment expected {expectation}, but {outcome}"))
+    }
+
+    /// What the step expects. A node's name says more than the 40 digits of its ID.
+    fn expectation(&self, step: &Step) -> String {
+        let value = |name: &str| match name.strip_suffix(".id") {
+            Some(node) => Some(format!("<ID of {node}>")),
+            None => self.values.get(name).cloned(),
+        };
+        expectation::describe(step, |text| quote(&terminal_experiments::fill(text, value)))
+    }
+
+    /// What the step has found instead.
+    fn outcome(&self, step: &Step) -> String {
         let seen = &self.values["seen"];
-        match (&step.action, &step.until) {
-            (Action::Log(names), Some(Condition::Has(text))) => {
-                anyhow!("{names} never logged \"{}\"", self.fill(text))
-            }
-            (Action::Log(names), _) => anyhow!("the log of {names} took another course"),
-            (Action::Send(commands) | Action::Ask(commands), _) => {
-                let command = self.fill(commands.lines().last().unwrap_or_default());
-                let part = step.field.as_ref().map_or(String::new(), |field| format!("{field} "));
-                anyhow!("{} answered {} with {part}\"{seen}\"", step.on, quote(&command))
-            }
-            _ => anyhow!("{} answered \"{seen}\"", step.on),
+        if expectation::judges_log_lines(step) {
+            let has_forbidden_line =
+                self.satisfies(&step.never) || matches!(step.expect, Some(Condition::Lacks(_)));
+            return if has_forbidden_line { "the unwanted line appeared" } else { "no such line appeared" }
+                .into();
+        }
+        match seen.as_str() {
+            NO_REPLY => "got no reply".into(),
+            "" => "found nothing".into(),
+            _ => format!("found {}", expectation::value(&quote(seen))),
         }
     }
 

@@ -7,21 +7,17 @@ use std::process::{Child, Stdio};
 use anyhow::{Context, Result, ensure};
 use regions::copy::CHOSEN;
 
-use crate::nodes::drill::node_failure::{Cause, NodeFailure};
+use crate::nodes::drill::client::create_cluster;
+use crate::nodes::drill::node_failure::{NodeFailure, Watchdog};
+use crate::nodes::exercise_calls::Credit;
 use crate::nodes::process::{self, Signal};
 use crate::nodes::programs::Programs;
 use crate::nodes::shape::{Node, Plan};
 use crate::nodes::{
     EXIT_WITH_PARENT, action_log, cluster, cluster_members, command, exercise_calls, log_path, partition,
-    storage, wait_until, wait_until_ready,
+    storage, wait_until_ready,
 };
 use crate::repo::Repo;
-
-/// The exit code of a node that has panicked.
-const PANIC_CODE: i32 = 101;
-
-/// How often such a node is polled until it has exited.
-const EXIT_PAUSES: u32 = 200;
 
 /// What an experiment's nodes are started with.
 pub(super) struct Setup<'a> {
@@ -38,17 +34,20 @@ pub(super) struct Testbed<'a> {
     setup: Setup<'a>,
     /// The processes of the nodes that should be running, by the node's number.
     children: BTreeMap<u16, Child>,
+    watchdog: Watchdog,
 }
 
 impl<'a> Testbed<'a> {
     pub(super) fn new(setup: Setup<'a>) -> Testbed<'a> {
-        Testbed { setup, children: BTreeMap::new() }
+        let nodes = setup.plan.nodes();
+        cluster::forget_logs(&setup.repo, &nodes);
+        let watchdog = Watchdog::start(&setup.repo, &nodes);
+        Testbed { setup, children: BTreeMap::new(), watchdog }
     }
 
     /// Starts all nodes without data. If `masters` is given, only that many of them form a cluster.
     pub(super) fn start(&mut self, masters: Option<usize>) -> Result<()> {
         let nodes = self.setup.plan.nodes();
-        cluster::forget_logs(&self.setup.repo, &nodes);
         self.setup.plan.save(&self.setup.repo)?;
         for node in &nodes {
             storage::delete(&self.setup.repo, node);
@@ -56,6 +55,10 @@ impl<'a> Testbed<'a> {
         }
 
         let Setup { repo, programs, .. } = &self.setup;
+        if nodes[0].in_cluster {
+            let (members, replicas) = masters.map_or((&nodes[..], 1), |masters| (&nodes[..masters], 0));
+            create_cluster(repo, programs, members, replicas, &self.watchdog)?;
+        }
         match masters {
             Some(masters) => cluster_members::make_cluster(repo, programs, &nodes[..masters], 0),
             None => cluster::wait_for_discovery(repo, programs, &nodes),
@@ -136,24 +139,18 @@ impl<'a> Testbed<'a> {
         Ok(())
     }
 
-    /// Describes the first node that has panicked. Any other exit is no evidence against the node's code.
-    pub(super) fn panic(&mut self) -> Option<NodeFailure> {
-        self.running().into_iter().find_map(|node| {
-            let log = self.log(&node);
-            let (_, panic) = log.rsplit_once(" panicked at ")?;
-            // A node closes its connections while it unwinds, so a step can fail before the process ends.
-            let child = self.children.get_mut(&node.number)?;
-            wait_until(EXIT_PAUSES, || child.try_wait().is_ok_and(|status| status.is_some()));
-            child.try_wait().ok()?.filter(|status| status.code() == Some(PANIC_CODE))?;
-
-            let location_and_message = Vec::from_iter(panic.lines().take(2)).join(" ");
-            Some(NodeFailure { name: node.name, cause: Cause::Panic(terminal::plain(&location_and_message)) })
-        })
+    /// The node that has hung or panicked. Any other exit is no evidence against the node's code.
+    pub(super) fn diagnose(&self) -> Option<NodeFailure> {
+        self.watchdog.diagnose()
     }
 
-    /// The learner's exercises that have run in the nodes that still answer.
+    /// The learner's exercises that have run in the nodes. For a node that no longer answers, its log names
+    /// some of them.
     pub(super) fn calls(&self) -> Vec<(u32, u32)> {
-        self.running().iter().flat_map(exercise_calls::calls).map(|(exercise, _)| exercise).collect()
+        let nodes = self.running();
+        let counted = nodes.iter().flat_map(exercise_calls::calls).map(|(exercise, _)| exercise);
+        let credits = exercise_calls::logged(&self.setup.repo, &nodes);
+        counted.chain(credits.iter().flat_map(Credit::exercises)).collect()
     }
 }
 
