@@ -41,7 +41,7 @@ fn down_ends_the_nodes_that_an_experiment_has_left() {
         node=target/cluster/experiments/1-promise-1/master
         mkdir -p $node
         (cd $node; exec ha-server --port 7000) &
-        await ha-cli -p 7000 PING
+        await PONG ha-cli -p 7000 PING
         kill -STOP $!
         cargo workbook cluster down
         ! wait $!"#;

@@ -21,11 +21,12 @@ use crate::nodes::shape::Node;
 use crate::nodes::{cluster, log_path, pause, wait_until};
 use crate::repo::Repo;
 
-/// A process hangs if it uses this much CPU time without a sign of life.
+/// How much CPU time the processes of one watchdog may use together without a sign of life. The limit is
+/// shared, because nodes with the same endless loop also share the cores.
 const MAX_CPU: Duration = Duration::from_secs(3);
 
-/// The same once another process has failed. The verdict is clear then, and spinning nodes only delay it.
-const MAX_CPU_AFTER_FAILURE: Duration = Duration::from_millis(600);
+/// Once that limit is exceeded, each process that has used this much of it counts as hung.
+const MAX_CPU_SHARE: Duration = Duration::from_millis(500);
 
 /// How much memory the processes of one watchdog may allocate together without a sign of life.
 const MAX_KILOBYTES: u64 = 256 * 1024;
@@ -118,9 +119,8 @@ impl State {
             one.update(one.pid.and_then(|pid| usage.get(&pid).copied()));
         }
 
-        let max_cpu = if self.hang.is_some() { MAX_CPU_AFTER_FAILURE } else { MAX_CPU };
         let silent = Vec::from_iter(self.watched.iter().map(Watched::silent_usage));
-        let Some((index, cause)) = culprit(&silent, max_cpu) else { return };
+        let Some((index, cause)) = culprit(&silent, self.hang.is_some()) else { return };
         let one = &mut self.watched[index];
         if one.kill() {
             self.hang.get_or_insert_with(|| one.failure(cause));
@@ -129,12 +129,15 @@ impl State {
 }
 
 /// The index of a process that hangs, given what each has used since its last sign of life.
-fn culprit(silent: &[Usage], max_cpu: Duration) -> Option<(usize, Cause)> {
+fn culprit(silent: &[Usage], has_seen_hang: bool) -> Option<(usize, Cause)> {
     if silent.iter().map(|usage| usage.kilobytes).sum::<u64>() > MAX_KILOBYTES {
         let largest = (0..silent.len()).max_by_key(|&index| silent[index].kilobytes)?;
         return Some((largest, Cause::Allocation));
     }
-    silent.iter().position(|usage| usage.cpu > max_cpu).map(|index| (index, Cause::Hang))
+
+    let is_over_limit = has_seen_hang || silent.iter().map(|usage| usage.cpu).sum::<Duration>() > MAX_CPU;
+    let busiest = (0..silent.len()).max_by_key(|&index| silent[index].cpu)?;
+    (is_over_limit && silent[busiest].cpu > MAX_CPU_SHARE).then_some((busiest, Cause::Hang))
 }
 
 struct Watched {
@@ -268,9 +271,10 @@ mod tests {
 
     #[test]
     fn only_cpu_time_or_memory_makes_a_silent_process_a_culprit() {
-        assert_eq!(culprit(&[usage(0, 0), usage(2, 100)], MAX_CPU), None);
-        assert_eq!(culprit(&[usage(0, 0), usage(4, 0)], MAX_CPU), Some((1, Cause::Hang)));
-        assert_eq!(culprit(&[usage(0, 200), usage(0, 100)], MAX_CPU), Some((0, Cause::Allocation)));
+        assert_eq!(culprit(&[usage(0, 0), usage(2, 100)], false), None);
+        assert_eq!(culprit(&[usage(0, 0), usage(1, 0)], true), Some((1, Cause::Hang)));
+        assert_eq!(culprit(&[usage(1, 0), usage(3, 0)], false), Some((1, Cause::Hang)));
+        assert_eq!(culprit(&[usage(0, 200), usage(0, 100)], false), Some((0, Cause::Allocation)));
     }
 
     #[test]
