@@ -52,7 +52,7 @@ impl Cause {
 
 impl NodeFailure {
     pub(super) fn is_hang(&self) -> bool {
-        self.cause == Cause::Hang
+        matches!(self.cause, Cause::Hang | Cause::Allocation)
     }
 }
 

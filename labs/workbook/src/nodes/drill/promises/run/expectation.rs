@@ -5,7 +5,9 @@ use lessons::terminal_experiments::{Action, Condition, Step};
 /// The words that follow "expected". `fill` replaces the placeholders in a text, and shortens it.
 pub(super) fn describe(step: &Step, fill: impl Fn(&str) -> String) -> String {
     let required = step.expect.iter().chain(&step.until).map(|condition| (condition, true));
-    let conditions = required.chain(step.never.iter().map(|condition| (condition, false)));
+    // In a log, the line that the step waits for is the alternative to the forbidden one, and says enough.
+    let forbidden = step.never.iter().filter(|_| step.until.is_none() || !judges_log_lines(step));
+    let conditions = required.chain(forbidden.map(|condition| (condition, false)));
     let predicates = Vec::from_iter(conditions.map(|(condition, holds)| predicate(condition, holds, &fill)));
     let predicates =
         if predicates.is_empty() { "not to be an error".into() } else { predicates.join(" and ") };
@@ -88,8 +90,9 @@ mod tests {
             ),
             (
                 "log = 's1'\nuntil.has = '-abort'\nnever.has = '+elected'",
-                "the log of s1 to contain \"-abort\" and not to contain \"+elected\"",
+                "the log of s1 to contain \"-abort\"",
             ),
+            ("log = 's1'\nnever.has = '+odown'", "the log of s1 not to contain \"+odown\""),
             ("on = 'master'\nsend = 'INCR a'", "the reply of master to INCR a not to be an error"),
         ] {
             assert_eq!(describe(&toml::from_str(step).unwrap(), str::to_owned), expected);
