@@ -9,8 +9,8 @@ use clap::Args;
 use flate2::bufread::MultiGzDecoder;
 use workbook::log::{self, Change, Layout, Reader, Seen, Timeline, YOU};
 
-use super::shape::Plan;
-use super::{TEST_FOLDER, action_log, nodes_folder, status};
+use super::shape::{Node, Plan};
+use super::{TEST_FOLDER, action_log, log_path, nodes_folder, status};
 use crate::repo::{self, Repo};
 
 /// The line with which other commands point here.
@@ -137,12 +137,22 @@ fn own_timeline(repo: &Repo, logs: &[PathBuf]) -> Option<Timeline> {
 }
 
 /// The title and the rows that `cluster log` shows for the nodes whose logs are in `folder`, in at most
-/// `height` lines. `None` if those logs have no incident.
-pub(super) fn timeline(repo: &Repo, folder: &Path, height: usize) -> Option<String> {
+/// `height` lines. The `bystanders` get no rows. `None` if the logs have no incident.
+pub(super) fn timeline(repo: &Repo, folder: &Path, bystanders: &[Node], height: usize) -> Option<String> {
     let repo = &Repo { nodes_folder: Some(folder.to_owned()), ..repo.clone() };
+    let quiet = Vec::from_iter(bystanders.iter().map(|node| log_path(repo, node)));
     let mut logs = own_logs(repo);
-    logs.retain(|log| log.starts_with(folder));
-    let timeline = own_timeline(repo, &logs).filter(Timeline::has_lines)?;
+    logs.retain(|log| log.starts_with(folder) && !quiet.contains(log));
+
+    let mut reader = Reader::default();
+    read_own(repo, &logs, &mut reader).ok()?;
+    // The start of a log has the node's port, by which the other logs' rows find its name.
+    for log in quiet {
+        let text = std::fs::read_to_string(&log).unwrap_or_default();
+        let start = text.split_inclusive('\n').take_while(|line| !line.contains("Ready to accept"));
+        reader.read(&log.to_string_lossy(), String::from_iter(start).as_bytes()).ok()?;
+    }
+    let timeline = Some(reader.finish()).filter(Timeline::has_lines)?;
 
     // A report ends with its conclusions, after an empty line. They take a varying share of its screen.
     let without_conclusions = |screen: usize| {

@@ -6,6 +6,7 @@ use super::run::Finding;
 use super::{Target, Trial, Untested, blame};
 use crate::exercises::Exercise;
 use crate::nodes::riddle::plain;
+use crate::nodes::shape::{Plan, Shape};
 use crate::nodes::{log, shell};
 use crate::repo::Repo;
 
@@ -89,9 +90,10 @@ pub(in crate::nodes::drill) fn render(
         let verdict = verdict(target, targets);
         let name = name(target, &verdict, failing);
         let cross = |text: &str| item(&"✗".red().bold().to_string(), &format!("{name}: {text}"));
-        let cause = |trial: &Trial| {
+        let cause = |trial: &Trial, indent: usize| {
             let sentence = blame::sentence(trial, written, failing);
-            format!("{}        Logs: {}\n", paragraph(&sentence, 8), shell::path(repo, &trial.folder))
+            let logs = shell::path(repo, &trial.folder);
+            format!("{}{:indent$}Logs: {logs}\n", paragraph(&sentence, indent), "")
         };
         match verdict {
             Verdict::Kept(trial) => {
@@ -106,11 +108,18 @@ pub(in crate::nodes::drill) fn render(
                 let sentence = format!("{name}: inconclusive, because {}.", why.trim_end_matches(['.', ':']));
                 text += &item(&"?".yellow().to_string(), &sentence);
             }
-            Verdict::NodeFailed(trial, failure) => failures += &(cross(&failure) + &cause(trial)),
+            Verdict::NodeFailed(trial, failure) => failures += &(cross(&failure) + &cause(trial, 8)),
             Verdict::Broken(trial, story) if featured == Some(index) => {
-                let (timeline, command) = timeline(repo, trial).unwrap_or_default();
-                last = [cross("broken."), timeline, paragraph(&story.join(" "), 8), cause(trial), command]
-                    .concat();
+                let (timeline, command) = timeline(repo, trial, story).unwrap_or_default();
+                let indent = if timeline.is_empty() { 8 } else { 2 };
+                last = [
+                    cross("broken."),
+                    timeline,
+                    paragraph(&story.join(" "), indent),
+                    cause(trial, indent),
+                    command,
+                ]
+                .concat();
             }
             // The story would describe the experiment's own exercise, which is not the cause.
             Verdict::Broken(trial, _)
@@ -119,7 +128,7 @@ pub(in crate::nodes::drill) fn render(
                 failures += &cross("broken as a side effect.");
             }
             Verdict::Broken(trial, story) => {
-                failures += &[cross("broken."), paragraph(&story.join(" "), 8), cause(trial)].concat();
+                failures += &[cross("broken."), paragraph(&story.join(" "), 8), cause(trial, 8)].concat();
             }
         }
     }
@@ -146,10 +155,17 @@ fn name(target: &Target, verdict: &Verdict<'_>, failing: &[&str]) -> String {
 
 /// What the nodes of a trial did, and a line with the command that shows all of it. Many experiments only send
 /// commands, and have no timeline.
-fn timeline(repo: &Repo, trial: &Trial) -> Option<(String, String)> {
-    let rows = log::timeline(repo, &trial.folder, TIMELINE_ROWS)?;
+fn timeline(repo: &Repo, trial: &Trial, story: &[String]) -> Option<(String, String)> {
+    // A replica that has no part in the story would fill the rows with its resynchronisation.
+    let shape = Shape::of_chapter(trial.chapter);
+    let is_in_story = |name: &str| story.iter().any(|sentence| sentence.contains(name));
+    let mut bystanders =
+        if shape == Shape::Sentinel { Plan { shape, ..Plan::default() }.nodes() } else { Vec::new() };
+    bystanders.retain(|node| node.replica_of.is_some() && !is_in_story(&node.name));
+
+    let rows = log::timeline(repo, &trial.folder, &bystanders, TIMELINE_ROWS)?;
     let command = format!("cargo workbook cluster log --all {}", shell::path(repo, &trial.folder));
-    Some((format!("\n{rows}\n\n"), format!("        All rows: {command}\n")))
+    Some((format!("\n{rows}\n\n"), format!("  All rows: {command}\n")))
 }
 
 fn has_own_exercise(target: &Target) -> bool {
