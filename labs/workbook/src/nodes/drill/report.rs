@@ -45,6 +45,11 @@ pub(super) fn render(
         text += &format!("\n  {}\n\n{}", format!("Report: {}", title(record)).bold(), table(record));
         text += &decisions(record, authors);
     }
+
+    // A node that has hung or panicked reports no calls, so it is unknown which exercises did not run.
+    if records.iter().any(|record| record.node_failure().is_some()) {
+        return text;
+    }
     let ran = BTreeSet::from_iter(records.iter().flat_map(|record| &record.ran).chain(elsewhere).copied());
     text + &authorship(&ran, authors) + &other_drills(&ran, authors, scope)
 }
