@@ -32,6 +32,10 @@ const INTERVAL: &str = "0.01";
 /// How many poll intervals the creation of a cluster may take.
 const CREATION_PAUSES: u32 = 1400;
 
+/// What `ha-cli` prints when it begins to wait for the nodes to agree, and how many intervals that may take.
+const JOINING: &str = "Waiting for the cluster to join";
+const JOINING_PAUSES: u32 = 400;
+
 #[derive(Deserialize)]
 #[serde(untagged)]
 enum Line {
@@ -82,11 +86,21 @@ pub(super) fn create_cluster(
     let mut tool =
         start_tool(command, "ha-cli --cluster create", &log, watchdog).context("cannot run ha-cli")?;
 
-    let mut status = None;
+    let (mut status, mut joining_pauses) = (None, 0);
     wait_until(CREATION_PAUSES, || {
         status = tool.0.try_wait().ok().flatten();
-        status.is_some() || is_interrupted() || watchdog.failure().is_some()
+        joining_pauses += u32::from(fs::read_to_string(&log).is_ok_and(|text| text.contains(JOINING)));
+        status.is_some()
+            || joining_pauses > JOINING_PAUSES
+            || is_interrupted()
+            || watchdog.failure().is_some()
     });
+
+    // The tool's own advice is to check the bus port, which is no obstacle between local nodes.
+    ensure!(
+        status.is_some() || joining_pauses == 0,
+        "the new nodes were expected to agree on the owner of each slot and form a cluster, but never did."
+    );
     let is_created = status.is_some_and(|status| status.success());
     ensure!(is_created, "the cluster could not be created:\n{}", log_tail(&log));
     Ok(())
