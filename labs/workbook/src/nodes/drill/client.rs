@@ -34,7 +34,10 @@ const CREATION_PAUSES: u32 = 1400;
 
 /// What `ha-cli` prints when it begins to wait for the nodes to agree, and how many intervals that may take.
 const JOINING: &str = "Waiting for the cluster to join";
-const JOINING_PAUSES: u32 = 400;
+const JOINING_PAUSES: u32 = 600;
+
+/// What it prints if it gives up first.
+const JOINING_TIMEOUT: &str = "Timed out waiting for the cluster to join";
 
 #[derive(Deserialize)]
 #[serde(untagged)]
@@ -86,10 +89,11 @@ pub(super) fn create_cluster(
     let mut tool =
         start_tool(command, "ha-cli --cluster create", &log, watchdog).context("cannot run ha-cli")?;
 
+    let has_printed = |text| fs::read_to_string(&log).is_ok_and(|output| output.contains(text));
     let (mut status, mut joining_pauses) = (None, 0);
     wait_until(CREATION_PAUSES, || {
         status = tool.0.try_wait().ok().flatten();
-        joining_pauses += u32::from(fs::read_to_string(&log).is_ok_and(|text| text.contains(JOINING)));
+        joining_pauses += u32::from(has_printed(JOINING));
         status.is_some()
             || joining_pauses > JOINING_PAUSES
             || is_interrupted()
@@ -97,8 +101,9 @@ pub(super) fn create_cluster(
     });
 
     // The tool's own advice is to check the bus port, which is no obstacle between local nodes.
+    let has_timed_out = status.is_none() || has_printed(JOINING_TIMEOUT);
     ensure!(
-        status.is_some() || joining_pauses == 0,
+        joining_pauses == 0 || !has_timed_out,
         "the new nodes were expected to agree on the owner of each slot and form a cluster, but never did."
     );
     let is_created = status.is_some_and(|status| status.success());
