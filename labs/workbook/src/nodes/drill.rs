@@ -6,8 +6,8 @@
 //! succeed, and every replica has them. At the end the client reads its writes back, and the [record] decides
 //! whether the promises allow what is lost.
 //!
-//! The experiments of an exercise that fails its test run first. If one fails, the incidents are skipped: most
-//! wrong answers survive them, and that success would bury the failure.
+//! The experiments of an exercise that fails its test run first. If one fails, the incidents are skipped:
+//! most wrong answers survive them, and that success would bury the failure.
 //!
 //! No verdict depends on the nodes' speed, except that each wait has a generous timeout.
 //!

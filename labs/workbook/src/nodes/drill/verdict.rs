@@ -1,4 +1,4 @@
-//! The end of a drill's report: the lost writes, and the verdict. Its last line claims no more than was tried.
+//! The end of a drill's report: the lost writes, and a verdict that claims no more than was tried.
 
 use std::path::Path;
 

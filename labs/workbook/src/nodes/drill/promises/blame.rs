@@ -1,14 +1,15 @@
 //! Which of the learner's exercises a failed experiment points to.
 //!
-//! An experiment's nodes are meant to run the learner's code only for the exercises under test. But a lab whose
-//! given code was changed, even by renaming a parameter, cannot switch bodies, and so runs all its answers.
+//! An experiment's nodes are meant to run the learner's code only for the exercises under test. But a lab
+//! whose given code was changed, even by renaming a parameter, cannot switch bodies, and so runs all its
+//! answers.
 
 use super::Trial;
 use crate::exercises::{self, Exercise};
 use crate::nodes::shape::Shape;
 
-/// The exercises to blame, of which there is at least one. One that passes its test is among them only if none
-/// of the `failing` ones ran in the same nodes.
+/// The exercises to blame, of which there is at least one. One that passes its test is among them only if
+/// none of the `failing` ones ran in the same nodes.
 pub(super) fn suspects<'a>(trial: &'a Trial, failing: &[&'a str]) -> Vec<&'a str> {
     let failing_that =
         |matches: &dyn Fn(&str) -> bool| Vec::from_iter(failing.iter().copied().filter(|id| matches(id)));

@@ -153,8 +153,8 @@ fn name(target: &Target, verdict: &Verdict<'_>, failing: &[&str]) -> String {
     format!("{} ({id})", plain(&target.promise.name))
 }
 
-/// What the nodes of a trial did, and a line with the command that shows all of it. Many experiments only send
-/// commands, and have no timeline.
+/// What the nodes of a trial did, and a line with the command that shows all of it. Many experiments only
+/// send commands, and have no timeline.
 fn timeline(repo: &Repo, trial: &Trial, story: &[String]) -> Option<(String, String)> {
     // A replica that has no part in the story would fill the rows with its resynchronisation.
     let shape = Shape::of_chapter(trial.chapter);

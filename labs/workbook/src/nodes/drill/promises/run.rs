@@ -235,6 +235,11 @@ impl Run<'_> {
 
     fn failure(&self, step: &Step) -> Failure {
         let Some(broken) = &step.broken else { return self.surprise(step) };
+        // The sentence already says what a forbidden line means, which is clearer than the missing one.
+        if expectation::judges_log_lines(step) && self.satisfies(&step.never) {
+            return Failure::Broken(self.sentence(broken));
+        }
+
         let is_told = broken.contains("<seen>") || expectation::judges_log_lines(step);
         let outcome = if is_told { String::new() } else { format!(", but {}", self.outcome(step)) };
         Failure::Broken(format!("{} Expected {}{outcome}.", self.sentence(broken), self.expectation(step)))
