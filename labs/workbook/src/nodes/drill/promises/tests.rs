@@ -177,10 +177,14 @@ fn each_promise_is_broken_by_its_own_mistake() {
             let mut own = Trial::new(&repo, trial.chapter, 0, trial.experiment.clone(), mistakes.clone());
             own.folder.push(&mistakes[0]);
             findings.push(own.attempt(&repo, &programs, true).0);
-            if let Some(Finding::Broken(story)) = findings.last() {
-                println!("{} ({}): {}", target.promise.id, mistakes[0], story.join(" "));
-                return None;
-            }
+            let story = match findings.last() {
+                Some(Finding::Broken(story)) => story.join(" "),
+                // Some promises say that no input can crash a node.
+                Some(Finding::NodeFailed(failure)) if !failure.is_hang() => failure.to_string(),
+                _ => continue,
+            };
+            println!("{} ({}): {story}", target.promise.id, mistakes[0]);
+            return None;
         }
         Some(format!("{} survives {mistakes:?}: {findings:?}", target.promise.id))
     });
