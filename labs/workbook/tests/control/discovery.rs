@@ -15,6 +15,7 @@ fn a_second_terminal_finds_watches_kills_and_stops_the_servers() {
         ha-server --port 7103 --cluster-enabled yes > 7103.log &
         ha-server s.conf --sentinel --port 7110 > 7110.log &
         for port in 7100 7101 7103 7110; do await PONG ha-cli -p $port PING; done
+        await master_link_status:up ha-cli -p 7101 INFO
         await NOAUTH ha-cli -p 7102 PING"#;
     workbook.expect(first_terminal, &[]);
     let folder = "cd target/scratch-1";
