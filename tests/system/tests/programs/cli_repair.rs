@@ -158,6 +158,33 @@ fn fix_collects_the_keys_of_uncovered_slots_before_it_assigns_them() {
     });
 }
 
+/// `redis-cli` spreads these slots at random, so its result cannot be compared.
+#[test]
+fn fix_spreads_empty_slots_in_ranges_that_even_out_the_shares() {
+    each_kind(|kind, _| {
+        let nodes = Cluster::masters(&[kind; 3], &[]);
+        // The masters lose 9, 6 and 3 slots. The first of them has a key, so it must return to its master.
+        nodes.servers[0].ok("SET {06S}key value");
+        for (owner, range) in nodes.servers.iter().zip(["0 8", "6000 6005", "12000 12002"]) {
+            // The owner comes first, because its heartbeats would restore the slots on the others.
+            let delete = format!("CLUSTER DELSLOTSRANGE {range}");
+            owner.ok(&delete);
+            nodes.servers.iter().for_each(|server| drop(server.run(&delete)));
+        }
+        let (text, succeeded) = feed(&["--cluster", "fix", &nodes.address(0)], "yes\nyes\n");
+        assert!(succeeded, "{text}");
+
+        let assigned = text.lines().filter_map(|line| line.split_once("Configuring ")?.1.split(' ').next());
+        let owners: Vec<&str> = assigned.collect();
+        let gains = [0, 1, 2].map(|at| owners.iter().filter(|owner| **owner == nodes.address(at)).count());
+        let mut shares = [5461 - 9 + gains[0], 5462 - 6 + gains[1], 5461 - 3 + gains[2]];
+        shares.sort_unstable();
+        assert_eq!(shares, [5461, 5461, 5462], "{text}");
+        assert_eq!(owners[0], nodes.address(0));
+        assert_eq!(owners[1..].chunk_by(|owner, next| owner == next).count(), 3, "{text}");
+    });
+}
+
 #[test]
 fn on_valkey_fix_refuses_a_split_uncovered_slot_before_any_change() {
     let Some(valkey) = valkey_or_skip() else { return };

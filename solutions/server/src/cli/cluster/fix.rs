@@ -120,15 +120,47 @@ fn inspect(links: &mut Links, view: &View, slots: &[Slot]) -> Result<Findings> {
 
 /// Plans every repair before the first one begins, so that a refusal leaves the cluster unchanged.
 fn plan_all(links: &mut Links, view: &View, slots: &[Slot]) -> Result<Vec<(Slot, Plan)>> {
-    let spare = view.masters().min_by_key(|master| master.slots.len()).context("There is no master.")?.id;
+    let any_master = view.masters().next().context("There is no master.")?.id;
+    let found = inspect(links, view, slots)?;
+    let spares = spread_empty_slots(view, &found);
     let mut plans = Vec::new();
-    for (slot, findings) in inspect(links, view, slots)? {
+    for (slot, findings) in found {
         describe(view, slot, &findings);
-        let plan = repair::plan(&findings, spare);
+        let plan = repair::plan(&findings, spares.get(&slot).copied().unwrap_or(any_master));
         repair::require_safe(links, view, slot, &plan)?;
         plans.push((slot, plan));
     }
     Ok(plans)
+}
+
+/// Chooses owners for the slots that have neither an owner nor keys, so that the masters' shares become as
+/// equal as possible.
+fn spread_empty_slots(view: &View, found: &Findings) -> BTreeMap<Slot, NodeId> {
+    let mut shares: BTreeMap<NodeId, usize> =
+        view.masters().map(|master| (master.id, master.slots.len())).collect();
+    let mut empty = Vec::new();
+    for (slot, findings) in found {
+        if findings.iter().any(|finding| finding.owns) {
+            continue;
+        }
+        // An uncovered slot with keys goes to the master that has most of them, and adds to its share.
+        match findings.iter().filter(|finding| finding.keys > 0).max_by_key(|finding| finding.keys) {
+            Some(holder) => *shares.entry(holder.node).or_default() += 1,
+            None => empty.push(*slot),
+        }
+    }
+
+    let mut owners = Vec::new();
+    while owners.len() < empty.len()
+        && let Some((master, share)) = shares.iter_mut().min_by_key(|(_, share)| **share)
+    {
+        *share += 1;
+        owners.push(*master);
+    }
+
+    // Sorting gives each master consecutive slots, which keeps `CLUSTER NODES` and `CLUSTER SLOTS` short.
+    owners.sort_unstable();
+    empty.into_iter().zip(owners).collect()
 }
 
 /// Corrects the flags of all slots first, because a Redis node ignores claims for a slot that it imports.
@@ -208,7 +240,7 @@ fn confirm_coverage(findings: &Findings) -> Vec<Slot> {
     let (mut accepted, uncovered): (Vec<Slot>, Vec<Slot>) =
         findings.keys().partition(|slot| holders(slot) > 0 && findings[*slot].iter().any(repair::is_open));
     for (range, what, how) in [
-        (0..=0, "no keys across the cluster", "covering with the master that has the fewest"),
+        (0..=0, "no keys across the cluster", "covering with the masters that have the fewest"),
         (1..=1, "keys in just one node", "covering with those nodes"),
         (2..=usize::MAX, "keys in multiple nodes", "moving keys into a single node"),
     ] {

@@ -12,6 +12,8 @@
 //! - `fix` finishes an interrupted migration, and assigns a slot only after its keys have arrived.
 //!   `redis-cli` first assigns it to the master with the most keys, which then answers for keys that it
 //!   lacks.
+//! - `fix` gives uncovered slots without keys to the masters with the fewest slots, in ranges, so that their
+//!   shares even out. `redis-cli` picks a master at random for each slot.
 //! - On Valkey, `fix` refuses to begin if a slot is split over several masters and has no single owner.
 //! - `--cluster-search-multiple-owners` also notices stranded keys that Redis 8.8 leaves out of
 //!   `CLUSTER COUNTKEYSINSLOT`.
