@@ -177,3 +177,15 @@ fn a_vote_is_saved_in_place_if_creating_a_temporary_file_fails() {
     }
     assert!(process.take(client).contains(FIRST));
 }
+
+/// The driver may deliver more events before the process ends.
+#[test]
+fn nothing_leaves_a_sentinel_after_a_simulated_crash() {
+    let mut process = sentinel("sentinel monitor watched 127.0.0.1 7000 1\n");
+    assert_eq!(process.call_on_new_conn("SENTINEL SIMULATE-FAILURE crash-after-election"), "+OK\r\n");
+    // The master never replies, so the sentinel elects itself.
+    process.pass(60_000);
+    assert_eq!(process.exit, Some(99));
+    assert_eq!(process.log.last().unwrap(), "Sentinel CRASH because of SENTINEL simulate-failure");
+    assert_eq!(process.call_on_new_conn("PING"), "");
+}

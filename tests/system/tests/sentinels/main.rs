@@ -9,6 +9,7 @@ mod sentinel_client;
 mod sentinel_commands;
 mod sentinel_files;
 mod sentinel_hostnames;
+mod simulated_crashes;
 mod upstream_bugs;
 
 use system::{Kind, Sentinel, Server, watching};

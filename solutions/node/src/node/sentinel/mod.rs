@@ -201,7 +201,7 @@ impl Node {
             Output::EndScript { id } => self.ask(Effect::EndRun { id }),
             Output::Crash => {
                 self.log(LogLevel::Warning, "Sentinel CRASH because of SENTINEL simulate-failure");
-                self.ask(Effect::Exit { code: 99 });
+                self.crash(99);
             }
         }
     }
