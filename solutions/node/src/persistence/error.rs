@@ -44,6 +44,7 @@ impl LoadError {
     /// The log line for this error in the file at `path`, with advice for the operator.
     pub(super) fn message(&self, path: &str) -> String {
         const FATAL: &str = "Fatal error loading the DB, check server logs. Exiting.";
+        const CHECKER: &str = "The program redis-check-aof comes with Redis.";
         let name = file_name(path);
         match self {
             LoadError::Read(why) => format!("{FATAL} Can't open {path} for reading: {why}"),
@@ -54,7 +55,7 @@ impl LoadError {
             LoadError::Rdb(error) => format!("{FATAL} {path}: {error}{}", rdb_advice(error)),
             LoadError::Format { why, at } => format!(
                 "Bad file format reading the append only file {name}: make a backup of your AOF file, then \
-                 use ./redis-check-aof --fix <filename.manifest> ({why}, at byte {at})"
+                 use ./redis-check-aof --fix <filename.manifest> ({why}, at byte {at}). {CHECKER}"
             ),
             // Redis recommends `redis-check-aof --fix` here too, which would discard the converted commands.
             LoadError::LineEnd { at } => format!(
@@ -66,7 +67,8 @@ impl LoadError {
             LoadError::Truncated => format!(
                 "Unexpected end of file reading the append only file {name}. You can: 1) Make a backup of \
                  your AOF file, then use ./redis-check-aof --fix <filename.manifest>. 2) Alternatively you \
-                 can set the 'aof-load-truncated' configuration option to yes and restart the server."
+                 can set the 'aof-load-truncated' configuration option to yes and restart the server. \
+                 {CHECKER}"
             ),
             LoadError::TruncatedInTheMiddle => {
                 format!("Fatal error: the truncated file {name} is not the last file")

@@ -259,6 +259,7 @@ fn aof_load_truncated_repairs_nothing_but_the_end_of_the_file() {
         disk.files.get_mut(INCREMENT).unwrap().extend_from_slice(tail.as_bytes());
         let strict = Process::start(Config { aof_load_truncated: false, ..append_only() }, disk.clone());
         assert_eq!(strict.exit, Some(1));
+        assert!(strict.log.last().unwrap().contains("redis-check-aof comes with Redis"), "{:#?}", strict.log);
         let mut again = Process::start(append_only(), disk);
         assert!(again.log.iter().any(|line| line.starts_with("!!! Warning: short read")), "{:#?}", again.log);
         assert_eq!(again.disk.text(INCREMENT).len(), whole);
@@ -275,7 +276,9 @@ fn aof_load_truncated_repairs_nothing_but_the_end_of_the_file() {
         bytes.splice(23..23, broken.bytes());
         let again = Process::start(append_only(), disk);
         assert_eq!(again.exit, Some(1), "{broken}");
-        assert!(again.log.last().unwrap().starts_with("Bad file format reading the append only file"));
+        let error = again.log.last().unwrap();
+        assert!(error.starts_with("Bad file format reading the append only file"), "{error}");
+        assert!(error.contains("redis-check-aof comes with Redis"), "{error}");
     }
 }
 
