@@ -15,12 +15,8 @@ const MAX_CONFIG_SIZE: usize = 64 * 1024 * 1024;
 
 /// Reads the command line and the files it names.
 pub(crate) fn load_config(args: &[String]) -> Result<Config, LoadError> {
-    let mut args = args.to_vec();
-    if is_called_sentinel() {
-        let after_file = usize::from(args.first().is_some_and(|first| !first.starts_with('-')));
-        args.insert(after_file, "--sentinel".to_owned());
-    }
-    let mut config = Config::for_server(&args, &mut read)?;
+    let load = if is_called_sentinel() { Config::for_sentinel_server } else { Config::for_server };
+    let mut config = load(args, &mut read)?;
     // Make the path absolute, because the working directory is about to change.
     if let Ok(path) = std::path::absolute(&config.file)
         && !config.file.is_empty()

@@ -259,6 +259,7 @@ Examples:
 
 Sentinel mode:
        ha-server /etc/sentinel.conf --sentinel
+       ha-server /etc/sentinel.conf --sentinel monitor shop 127.0.0.1 6379 2
 
 Environment:
        HA_EXIT_WITH_PARENT=1   exit when standard input is closed";

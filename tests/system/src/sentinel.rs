@@ -58,10 +58,18 @@ impl Sentinel {
     /// # Panics
     /// If it neither replies nor exits.
     pub fn try_with_lines(kind: Kind, lines: &str) -> Result<Sentinel, Refusal> {
+        Sentinel::try_with_flags(kind, lines, &["--sentinel"])
+    }
+
+    /// Like `try_with_lines`, with these flags after the file's name. They must include `--sentinel`.
+    ///
+    /// # Panics
+    /// If it neither replies nor exits.
+    pub fn try_with_flags(kind: Kind, lines: &str, flags: &[&str]) -> Result<Sentinel, Refusal> {
         let dir = tempfile::tempdir().expect("a temporary directory");
         let port = free_port();
         std::fs::write(dir.path().join(FILE), format!("port {port}\n{lines}")).expect("a file");
-        let mut process = Process::spawn(command(kind, dir.path()), port, dir);
+        let mut process = Process::spawn(command(kind, dir.path(), flags), port, dir);
         match process.wait_for_answer() {
             Ok(()) => Ok(Sentinel { kind, process }),
             Err(status) => Err(Refusal { code: status.code(), text: refusal_in(&process.log()) }),
@@ -183,8 +191,8 @@ fn refusal_in(log: &str) -> String {
     text.split_once(") ***\n").map_or(text, |(_, text)| text).to_owned()
 }
 
-fn command(kind: Kind, dir: &Path) -> Command {
+fn command(kind: Kind, dir: &Path, flags: &[&str]) -> Command {
     let mut command = Command::new(kind.program());
-    command.arg(dir.join(FILE)).arg("--sentinel").current_dir(dir);
+    command.arg(dir.join(FILE)).args(flags).current_dir(dir);
     command
 }

@@ -37,15 +37,27 @@ impl Config {
     ///
     /// A flag takes all arguments up to the next one that starts with `--`, but the first argument after a
     /// flag is always its value. `"--port 7000"` also works as one argument. This matches Redis 7.0,
-    /// including its exception for `--save` without a value.
+    /// including its exceptions for `--save` and `--sentinel` without a value.
+    ///
+    /// `--sentinel` selects Sentinel mode. With values, it is also a `sentinel …` line.
     pub fn from_args<A: AsRef<str>>(args: &[A], read: Read<'_>) -> Result<Config, LoadError> {
-        Ok(Config::load(args, read)?.0)
+        Ok(Config::default().load(args, read)?.0)
     }
 
     /// Like [`from_args`](Config::from_args), for a real server. With a configuration file, the defaults are
     /// Redis's, so that data is saved and other machines can connect.
     pub fn for_server<A: AsRef<str>>(args: &[A], read: Read<'_>) -> Result<Config, LoadError> {
-        let (mut config, given) = Config::load(args, read)?;
+        Config::default().load_for_server(args, read)
+    }
+
+    /// Like [`for_server`](Config::for_server), for a program that is a sentinel even without `--sentinel`,
+    /// as `redis-sentinel` is.
+    pub fn for_sentinel_server<A: AsRef<str>>(args: &[A], read: Read<'_>) -> Result<Config, LoadError> {
+        Config::for_sentinel().load_for_server(args, read)
+    }
+
+    fn load_for_server<A: AsRef<str>>(self, args: &[A], read: Read<'_>) -> Result<Config, LoadError> {
+        let (mut config, given) = self.load(args, read)?;
         if !config.file.is_empty() {
             config.defaults_of_redis = true;
             let defaults = config.defaults();
@@ -73,17 +85,19 @@ impl Config {
         }
     }
 
-    /// Returns the configuration, and the names of the directives that were given.
-    fn load<A: AsRef<str>>(args: &[A], read: Read<'_>) -> Result<(Config, Vec<&'static str>), LoadError> {
+    /// Applies a command line to these defaults. Also returns the names of the directives that were given.
+    fn load<A: AsRef<str>>(
+        self,
+        args: &[A],
+        read: Read<'_>,
+    ) -> Result<(Config, Vec<&'static str>), LoadError> {
         let args: Vec<&str> = args.iter().map(AsRef::as_ref).collect();
         let (file, rest) = match args.split_first() {
             Some((&first, rest)) if !first.starts_with('-') => (Some(first), rest),
             _ => (None, &args[..]),
         };
         let sentinel = rest.iter().any(|argument| argument.eq_ignore_ascii_case("--sentinel"));
-        let rest: Vec<&str> =
-            rest.iter().copied().filter(|argument| !argument.eq_ignore_ascii_case("--sentinel")).collect();
-        let (flags, stdin) = match &rest[..] {
+        let (flags, stdin) = match rest {
             [flags @ .., "-"] => (flags, true),
             ["-", flags @ ..] if file.is_none() => (flags, true),
             flags => (flags, false),
@@ -101,7 +115,7 @@ impl Config {
             text.push(b'\n');
             text.extend_from_slice(flags_as_lines(flags).as_bytes());
         }
-        let config = if sentinel { Config::for_sentinel() } else { Config::default() };
+        let config = if sentinel { Config::for_sentinel() } else { self };
         let (mut config, given) = Loader::new(config, read).load(&text)?;
         config.file = file.unwrap_or_default().to_owned();
         Ok((config, given))
@@ -231,6 +245,8 @@ impl<'r> Loader<'r> {
                 self.take_text(&text, &path, depth + 1)?;
                 Ok(Ok(()))
             }
+            // This is the line of a plain `--sentinel`, which has already selected the mode.
+            ("sentinel", []) => Ok(Ok(())),
             ("sentinel", values) => {
                 let Some(lines) = &mut self.config.sentinel else {
                     return Ok(Err("sentinel directive while not in sentinel mode".into()));
@@ -370,6 +386,9 @@ fn flags_as_lines(flags: &[&str]) -> String {
         let next_is_flag = flags.get(index + 1).is_none_or(|next| next.starts_with("--"));
         if flag.trim().eq_ignore_ascii_case("save") && next_is_flag {
             text.push_str(" \"\"");
+            needs_value = false;
+        }
+        if flag.eq_ignore_ascii_case("sentinel") && next_is_flag {
             needs_value = false;
         }
     }

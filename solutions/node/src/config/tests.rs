@@ -426,3 +426,13 @@ fn rename_command_works_as_in_redis() {
         assert_eq!(text_error(line).2, why);
     }
 }
+
+#[test]
+fn a_program_that_is_called_sentinel_needs_no_flag() {
+    let load = |args: &[&str]| Config::for_sentinel_server(args, &mut |_| Ok(Vec::new())).unwrap();
+    assert_eq!(load(&["s.conf"]).sentinel, Some(Vec::new()));
+    assert_eq!(
+        load(&["s.conf", "--sentinel", "announce-port", "1"]).sentinel.unwrap(),
+        [["announce-port", "1"]]
+    );
+}

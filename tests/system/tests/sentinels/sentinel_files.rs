@@ -1,5 +1,5 @@
-//! Compares the handling of valid and invalid configuration files with Redis 7.0. A sentinel either fails
-//! with the same message and exit code, or starts and writes the same lines.
+//! Compares the handling of valid and invalid configuration files and flags with Redis 7.0. A sentinel either
+//! fails with the same message and exit code, or starts and writes the same lines.
 //!
 //! # Known differences, and why
 //!
@@ -13,7 +13,7 @@
 //!   next start.
 //! - A value with spaces is written in quotes. Redis writes it without, and cannot read it back.
 //! - A missing script is detected by the server at startup, or when it is to be run: the sentinel's state
-//!   machine opens no files.
+//!   machine opens no files. If a flag names the script, the error has no line number.
 //! - A hostname (`resolve-hostnames yes`) is resolved when connecting, and is written as a name until then.
 //!   Redis resolves it when it reads the file and, without `announce-hostnames yes`, writes the address.
 
@@ -28,9 +28,9 @@ const MONITOR: &str = "sentinel monitor m 127.0.0.1 1 2\n";
 /// A valid sentinel ID.
 const ID: &str = "0123456789012345678901234567890123456789";
 
-/// The exit code and error message for a file, or the lines that the sentinel writes back.
-fn outcome(kind: Kind, text: &str) -> String {
-    let sentinel = match Sentinel::try_with_lines(kind, text) {
+/// The exit code and error message for a file and flags, or the lines that the sentinel writes back.
+fn outcome(kind: Kind, text: &str, flags: &[&str]) -> String {
+    let sentinel = match Sentinel::try_with_flags(kind, text, flags) {
         Ok(sentinel) => sentinel,
         Err(refusal) => return format!("refused, {:?}: {}", refusal.code, refusal.text),
     };
@@ -51,7 +51,8 @@ pub(crate) fn sentinel_lines(file: &str) -> Vec<&str> {
 /// Compares both kinds on each file. `refused` is the expected outcome. The files use `no..host` as an
 /// invalid host, which needs no DNS query.
 fn compare(refused: bool, files: &[String]) {
-    let outcomes = alike(|kind| files.iter().map(|file| (file, outcome(kind, file))).collect());
+    let outcomes =
+        alike(|kind| files.iter().map(|file| (file, outcome(kind, file, &["--sentinel"]))).collect());
     for (file, outcome) in outcomes {
         assert_eq!(outcome.starts_with("refused"), refused, "this is in the wrong list: {file}\n{outcome}");
     }
@@ -83,6 +84,17 @@ fn unusual_directives_are_accepted_as_in_redis() {
     let mut files = texts("accepted");
     files.extend(with_master("accepted with a master"));
     compare(false, &files);
+}
+
+#[test]
+fn flags_are_accepted_and_refused_as_in_redis() {
+    for (section, refused) in [("accepted flags", false), ("refused flags", true)] {
+        let lines = cases(include_str!("../../scripts/sentinel_files.txt"), section);
+        let start = |kind, line: &str| outcome(kind, MONITOR, &Vec::from_iter(line.split(' ')));
+        for (line, outcome) in alike(|kind| lines.iter().map(|line| (line, start(kind, line))).collect()) {
+            assert_eq!(outcome.starts_with("refused"), refused, "{line}\n{outcome}");
+        }
+    }
 }
 
 /// A sentinel can be replaced by one of the other kind, with the same file.
