@@ -146,11 +146,13 @@ fn an_aof_with_an_incomplete_end_is_truncated_or_refused_as_in_redis() {
                     assert_eq!(std::fs::read(&path).expect("the file"), bytes, "{kind:?}: left as it is");
                 }
 
-                // Our lines are Redis's, except that one of them ends with the file's path.
+                // Our lines are Redis's, except that we add the file's path, and where to get the repair tool.
                 let log = server.log().split_off(from);
                 let ending = format!(" (file {})\n", path.display());
                 assert_eq!(log.matches(&ending).count(), usize::from(kind == Kind::Ours), "{log}");
-                lines.extend(warnings(&log.replace(&ending, "\n")));
+                let tool = " The program redis-check-aof comes with Redis.";
+                assert_eq!(log.contains(tool), kind == Kind::Ours && accept == "no", "{log}");
+                lines.extend(warnings(&log.replace(&ending, "\n").replace(tool, "")));
             }
             lines
         });
