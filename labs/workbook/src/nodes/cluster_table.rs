@@ -13,7 +13,7 @@ use super::cluster_members::{self, SLOTS, View};
 use super::node_status::{self, Answer, NodeStatus, Unavailable};
 use super::shape::Node;
 use super::status_table::{self, StatusTable, padded};
-use super::{client, replication_tree};
+use super::{client, ports, replication_tree};
 
 /// The width of the slot bar in characters. It is halved in a narrow terminal.
 const BAR: usize = 64;
@@ -59,10 +59,21 @@ pub(super) fn probe(nodes: &[Node], running: impl Fn(&Node) -> Option<u32> + Syn
         |one| (one.node.port, one.view.as_ref().ok().map(|view| view.replication.as_str())),
         |one| ask(one.node),
     );
+    unlink_crashed_members(&mut probes);
     let table = ClusterTable::new(&probes).table(terminal::columns());
     let observe =
         |one: Probe<'_>| NodeStatus { node: one.node.clone(), answer: one.view.map(Answer::Member) };
     StatusTable { observations: probes.into_iter().map(observe).collect(), ..table }
+}
+
+/// A member lists a peer as connected during each attempt to reconnect, so the link state of a crashed peer
+/// flaps until the node timeout. We do not ask the members that the reader has added, so we try their ports.
+fn unlink_crashed_members(probes: &mut [Probe<'_>]) {
+    let asked = Vec::from_iter(probes.iter().map(|one| one.node.port));
+    let rows = probes.iter_mut().flat_map(|one| &mut one.view).flat_map(|view| &mut view.rows);
+    for row in rows.filter(|row| row.address.starts_with("127.0.0.1:") && !asked.contains(&row.port)) {
+        row.connected = row.connected && ports::accepts(row.port);
+    }
 }
 
 struct ClusterTable<'s> {
