@@ -16,5 +16,6 @@ mod repairs;
 mod restarts;
 mod scratch;
 mod sections;
+mod seeded_advice;
 mod start;
 mod workbook;
