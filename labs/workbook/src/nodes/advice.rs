@@ -1,6 +1,7 @@
 //! What `cluster status` tells the reader to type. Each command must work in the state that was observed, and
-//! none may discard keys that another command could save.
+//! advice that can overwrite a node begins by copying that node, unless it is known to be empty.
 
+mod backup;
 mod data_set;
 mod membership;
 mod overwrite;
@@ -9,14 +10,28 @@ mod snapshot;
 #[cfg(test)]
 mod tests;
 
+use self::data_set::DataSet;
 use super::availability::{Refusal, Writes};
 use super::discovery::Subject;
-use super::node_status::{NodeStatus, Unavailable, clause};
+use super::node_status::{NodeStatus, Unavailable, clause, names};
 use super::section_servers::SectionServers;
-use super::shape::Node;
+use super::shape::{Node, Plan};
 use super::status_table::StatusTable;
 use super::{client, cluster, process, programs, sentinels};
 use crate::repo::Repo;
+
+/// Commands that change roles, members or slots.
+struct Repair {
+    text: String,
+    /// The port of the master that the commands keep. They may overwrite the nodes that do not follow it.
+    unchanged_master: Option<u16>,
+}
+
+impl From<String> for Repair {
+    fn from(text: String) -> Repair {
+        Repair { text, unchanged_master: None }
+    }
+}
 
 /// The problems, each with the command that repairs it. Empty if all is well.
 pub(super) fn lines(
@@ -27,93 +42,105 @@ pub(super) fn lines(
     writes: Writes,
 ) -> Vec<String> {
     let nodes = &table.observations;
-    let client = programs::client_name(repo);
-    let is_partitioned = matches!(subject, Subject::Plan(plan) if !plan.partition.is_empty());
+    let is_partitioned = subject.is_partitioned();
+    let at_risk = overwrite::at_risk(nodes, is_partitioned, |_| false);
+    let is_safe = !at_risk.iter().any(|one| data_set::is_hidden(one));
 
-    // Readers type from the top, so whatever protects the keys comes first.
-    let needs_reconnecting = is_partitioned || nodes.iter().any(NodeStatus::is_unreachable);
-    let warning = needs_reconnecting.then(|| overwrite::warning(repo, nodes)).flatten();
-    let is_safe = warning.as_ref().is_none_or(|warning| warning.makes_restart_safe);
-    let mut lines = Vec::from_iter(warning.map(|warning| warning.text));
-    lines.extend(resume_silent(nodes));
+    let mut lines = Vec::from_iter(resume_silent(nodes));
     lines.extend(restarts(repo, subject, table, is_safe));
     lines.extend(membership::restarts(nodes));
     if is_partitioned && !is_safe {
         lines.push("The network is partitioned. Once the keys are safe, `cluster heal` heals it.".into());
     } else if is_partitioned {
         lines.push("The network is partitioned. To heal it: cargo workbook cluster heal".into());
-        if writes == Writes::SplitBrain {
-            lines.push("A master that is then demoted loses the writes that only it has.".into());
-        }
     }
+    let reconnects = !lines.is_empty() || nodes.iter().any(|one| one.answer.is_err());
+
+    // A section builds and breaks its deployment step by step, so only its page knows what comes next.
+    let plan = if let Subject::Plan(plan) = subject { Some(plan) } else { None };
+    let repair = plan.filter(|_| is_safe).and_then(|_| repair(repo, nodes, writes, reconnects, &at_risk));
+    if let Some(repair) = &repair {
+        lines.insert(0, repair.text.clone());
+    }
+
     // Turning a safeguard off is the last resort, because the repairs above may satisfy it.
     if lines.is_empty() {
+        let client = programs::client_name(repo);
         lines.extend(refusals.iter().map(|Refusal { port, remedy, .. }| {
             format!("To turn that check off:\n    {client} -p {port} CONFIG SET {remedy}")
         }));
     }
     let is_unexplained = lines.is_empty() && !matches!(writes, Writes::Accepted | Writes::Unknown);
-    let error = nodes.iter().find_map(|one| match &one.answer {
-        Err(Unavailable::Error(text)) => Some(format!("{} returns \"{text}\"", one.node.name)),
-        _ => None,
-    });
-    // A section builds and breaks its deployment step by step, so only its page knows what comes next.
-    let Subject::Plan(plan) = subject else {
-        return lines.into_iter().chain(error.map(|text| text + ".")).collect();
-    };
-    let is_by_hand = |one: &&NodeStatus| {
-        matches!(one.answer, Err(Unavailable::Error(_))) && cluster::started(repo, &one.node).is_none()
-    };
-    if let Some(one) = nodes.iter().find(is_by_hand) {
-        lines.push(replace_by_hand(&one.node));
+    if let Some(plan) = plan.filter(|_| is_unexplained) {
+        lines.extend(unexplained(plan, nodes));
+    }
+    lines.extend(nodes.iter().find_map(|one| error(repo, one, plan.is_some())));
+    let locked = nodes.iter().find(|one| plan.is_some() && matches!(one.answer, Err(Unavailable::Password)));
+    lines.extend(locked.map(|one| remove_password(repo, &one.node)));
+
+    if !reconnects && repair.is_none() && writes != Writes::SplitBrain {
         return lines;
     }
-    lines.extend(error.map(|text| text + "."));
-    if let Some(repair) = repair(repo, nodes, writes, lines.is_empty()) {
-        lines.push(repair);
-    } else if is_unexplained {
-        if has_failover(nodes) {
-            lines.push("The nodes may repair this soon: cargo workbook cluster status --watch".into());
-        }
-        lines.push(match nodes.iter().all(|one| one.node.watches.is_some() || one.keys() == Some(0)) {
-            true => steps(
-                "No node has keys. If this persists, start again:",
-                &["cargo workbook cluster down".into(), plan.command()],
-            ),
-            false => format!("{}\nIf this persists, see the book, troubleshooting.html", super::log::POINTER),
-        });
-    }
-    let locked = nodes.iter().find(|one| matches!(one.answer, Err(Unavailable::Password)));
-    lines.extend(locked.map(|one| remove_password(repo, &one.node)));
-    lines
+    // Readers type from the top, so the copies come first.
+    let is_demoted = |one: &NodeStatus| {
+        repair.as_ref().is_some_and(|repair| repair.unchanged_master != Some(one.node.port))
+    };
+    [backup::lines(repo, &overwrite::at_risk(nodes, is_partitioned, is_demoted), nodes), lines].concat()
 }
 
-/// The commands that undo a change of roles, members or slots. Roles are repaired only if this
-/// `is_only_problem`, because a node that is down or cut off may have the newest data.
-fn repair(repo: &Repo, nodes: &[NodeStatus], writes: Writes, is_only_problem: bool) -> Option<String> {
+/// The commands that undo a change of roles, members or slots. While the other advice `reconnects` nodes,
+/// roles are changed only to keep the newest keys.
+fn repair(
+    repo: &Repo,
+    nodes: &[NodeStatus],
+    writes: Writes,
+    reconnects: bool,
+    at_risk: &[&NodeStatus],
+) -> Option<Repair> {
     let client = programs::client_name(repo);
+    let has_no_master = writes == Writes::Refused && !nodes.iter().any(NodeStatus::is_master);
     if nodes.iter().any(|one| one.node.in_cluster) {
-        return membership::repair(&client, nodes);
+        membership::repair(&client, nodes).map(Repair::from)
+    } else if has_failover(nodes) {
+        monitor(&client, nodes).map(Repair::from)
+    } else if reconnects {
+        replication::before_reconnecting(repo, nodes, at_risk)
+    } else if writes == Writes::SplitBrain || has_no_master || replication::has_cycle(nodes) {
+        replication::repair(repo, nodes)
+    } else {
+        None
     }
-    if has_failover(nodes) {
-        return monitor(&client, nodes);
-    }
-    if !is_only_problem || !matches!(writes, Writes::SplitBrain | Writes::Refused) {
-        return None;
-    }
-    replication::repair(repo, nodes)
 }
 
-/// How to get the usual options back for a node that the reader has started, and that returns an error.
-fn replace_by_hand(node: &Node) -> String {
-    let name = &node.name;
+/// What remains to be said if writes fail and we know no repair.
+fn unexplained(plan: &Plan, nodes: &[NodeStatus]) -> Vec<String> {
+    let wait = "The nodes may repair this soon: cargo workbook cluster status --watch";
+    let last_resort = match nodes.iter().all(|one| one.node.watches.is_some() || one.keys() == Some(0)) {
+        true => steps(
+            "No node has keys. If this persists, start again:",
+            &["cargo workbook cluster down".into(), plan.command()],
+        ),
+        false => format!("{}\nIf this persists, see the book, troubleshooting.html", super::log::POINTER),
+    };
+    has_failover(nodes).then(|| wait.to_owned()).into_iter().chain([last_resort]).collect()
+}
+
+/// The error that this node returns. For a plan's node, the cause may be the reader's own options.
+fn error(repo: &Repo, one: &NodeStatus, is_in_plan: bool) -> Option<String> {
+    let Err(Unavailable::Error(text)) = &one.answer else { return None };
+    let is_by_hand = is_in_plan && cluster::started(repo, &one.node).is_none();
+    let name = &one.node.name;
     let kill = format!("cargo workbook cluster kill {name}");
-    if node.is_durable {
-        let heading = format!("{name} was started by hand. To restart it with the usual options:");
-        return steps(&heading, &[kill, UP.into()]);
-    }
-    // `kill` then compares the other nodes, and says whether a restart is safe.
-    format!("{name} was started by hand, and may hold keys. If you can do without them, use `{kill}`.")
+    Some(if !is_by_hand {
+        format!("{name} returns \"{text}\".")
+    } else if one.node.is_durable {
+        steps(
+            &format!("{name} was started by hand. To restart it with the usual options:"),
+            &[kill, UP.into()],
+        )
+    } else {
+        format!("{name} was started by hand. If you can do without its keys, use `{kill}`.")
+    })
 }
 
 /// How to give a sentinel its master again after `SENTINEL REMOVE`.
@@ -140,7 +167,7 @@ fn steps(heading: &str, commands: &[String]) -> String {
     format!("{heading}\n    {}", commands.join("\n    "))
 }
 
-pub(super) fn remove_password(repo: &Repo, node: &Node) -> String {
+fn remove_password(repo: &Repo, node: &Node) -> String {
     let (client, Node { name, port, .. }) = (programs::client_name(repo), node);
     let command = match node.watches {
         Some(_) => "ACL SETUSER default nopass",
@@ -150,10 +177,16 @@ pub(super) fn remove_password(repo: &Repo, node: &Node) -> String {
     steps(&heading, &[format!("{client} -p {port} --askpass {command}")])
 }
 
-/// What to do before the crashed nodes are restarted. Empty if a restart is harmless.
-pub(super) fn before_restart(repo: &Repo, nodes: &[NodeStatus]) -> Vec<String> {
-    let Some(warning) = overwrite::warning(repo, nodes) else { return Vec::new() };
-    [warning.text].into_iter().chain(resume_silent(nodes)).collect()
+/// Names the nodes whose keys a restart can erase. `None` if a restart is harmless.
+pub(super) fn restart_warning(repo: &Repo, nodes: &[NodeStatus], is_partitioned: bool) -> Option<String> {
+    let mut at_risk = overwrite::at_risk(nodes, is_partitioned, |_| false);
+    at_risk.retain(|one| !DataSet::of(repo, one).is_empty);
+    (!at_risk.is_empty()).then(|| format!("Warning: a restart can erase keys on {}.", names(&at_risk)))
+}
+
+/// How to copy all data nodes.
+pub(super) fn copy_all(repo: &Repo, nodes: &[NodeStatus]) -> Vec<String> {
+    backup::lines(repo, &overwrite::at_risk(nodes, false, |_| true), nodes)
 }
 
 /// How to restart the nodes that are down. Unless that `is_safe`, it does not read as the next step.
@@ -190,6 +223,9 @@ fn restarts(repo: &Repo, subject: &Subject, table: &StatusTable, is_safe: bool) 
 /// The two ways to restart a server. `up` does not know the options of one that the reader has started.
 pub(super) const UP: &str = "cargo workbook cluster up";
 pub(super) const BY_HAND: &str = "repeat your own command, in the same folder.";
+
+/// What other commands print instead of advice that may need a copy first.
+pub(super) const NEXT_STEP: &str = "For the next step: cargo workbook cluster status";
 
 fn resume_silent(nodes: &[NodeStatus]) -> Option<String> {
     resume(nodes.iter().filter_map(|one| match one.answer {

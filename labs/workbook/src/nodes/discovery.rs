@@ -36,6 +36,10 @@ impl Subject {
             },
         }
     }
+
+    pub(super) fn is_partitioned(&self) -> bool {
+        matches!(self, Subject::Plan(plan) if !plan.partition.is_empty())
+    }
 }
 
 /// A server that runs in a scratch folder.

@@ -8,7 +8,6 @@ use super::node_status::{self, NodeStatus, Unavailable};
 use super::process::{self, Signal};
 use super::section_servers::SectionServers;
 use super::shape::{Node, Plan};
-use super::status_table::StatusTable;
 use super::{
     READY_TRIES, action_log, advice, client, cluster, combined_status, log, partition, ports, status,
     wait_until,
@@ -43,18 +42,16 @@ pub(super) fn kill(repo: &Repo, names: &[String]) -> Result<()> {
         crash(repo, victim)?;
     }
 
-    let mut headline = match &subject {
-        Subject::Plan(plan) if plan.shape.is_durable() => Vec::new(),
-        Subject::Plan(plan) => advice::before_restart(repo, &combined_status::state(repo, plan).observations),
-        _ => advice::before_restart(repo, &discovery::table(repo, &discovery::servers(repo)).observations),
+    let table = match &subject {
+        Subject::Plan(plan) => combined_status::state(repo, plan),
+        _ => discovery::table(repo, &discovery::servers(repo)),
     };
-    let is_restart_safe = headline.is_empty();
+    let warning = advice::restart_warning(repo, &table.observations, subject.is_partitioned());
     for victim in &victims {
-        report(repo, victim, is_restart_safe);
+        report(repo, victim, warning.is_none());
     }
-    if !is_restart_safe {
-        headline.push("For the next step: cargo workbook cluster status".into());
-        StatusTable { headline, ..StatusTable::default() }.print();
+    if let Some(warning) = warning {
+        say!("  {warning}\n  {}", advice::NEXT_STEP);
     }
     Ok(())
 }
@@ -150,13 +147,12 @@ fn first_with_role(nodes: &[NodeStatus], wanted: &str) -> Result<String> {
 pub(super) fn cut(repo: &Repo, groups: &[String]) -> Result<()> {
     let mut plan = saved_plan(repo)?;
     plan.partition = partition::sides(&plan, groups, |name| plan.find(&resolve_role(repo, &plan, name)?))?;
-    for node in plan.nodes() {
-        ensure!(
-            cluster::started(repo, &node) == discovery::process_of(repo, &node),
-            "{0} was started by hand, and a partition needs a setting of `up`. To restart it:\n\n      \
-             cargo workbook cluster kill {0}\n      cargo workbook cluster up",
-            node.name
-        );
+    let is_by_hand = |node: &Node| cluster::started(repo, node) != discovery::process_of(repo, node);
+    if let Some(Node { name, .. }) = plan.nodes().into_iter().find(is_by_hand) {
+        let mut lines = vec![format!("{name} was started by hand, and a partition needs a setting of `up`.")];
+        lines.extend(advice::copy_all(repo, &combined_status::state(repo, &plan).observations));
+        lines.push(format!("To restart it:\n    cargo workbook cluster kill {name}\n    {}", advice::UP));
+        bail!(lines.join("\n").replace('\n', "\n  "));
     }
     apply(repo, &plan)
 }
@@ -190,17 +186,14 @@ pub(super) fn reachable_nodes(repo: &Repo, plan: &Plan) -> Result<Vec<Node>> {
     let nodes = Vec::from_iter(
         plan.nodes().into_iter().filter_map(|node| Some((cluster::started(repo, &node)?, node))),
     );
-    let ours = || nodes.iter().filter(|(_, node)| !node.is_redis);
-    if let Some(resume) = advice::resume(ours().map(|(pid, node)| (node.name.as_str(), *pid))) {
-        bail!("{UNCHANGED}\n  {resume}\n  Then repeat this command.");
-    }
-    for (pid, node @ Node { name, port, .. }) in ours() {
+    for (pid, Node { name, port, .. }) in nodes.iter().filter(|(_, node)| !node.is_redis) {
+        ensure!(!process::is_suspended(*pid), "{UNCHANGED}\n  {name} is suspended. {}", advice::NEXT_STEP);
         if let Err(reason) = node_status::ask(Some(*pid), || client::request(*port, &["PING"])?.into_text()) {
             let remedy = match reason {
-                Unavailable::Password => advice::remove_password(repo, node).replace('\n', "\n  "),
-                _ => format!("To continue without it: cargo workbook cluster kill {name}"),
+                Unavailable::Password => advice::NEXT_STEP.to_owned(),
+                _ => format!("If you can do without its keys: cargo workbook cluster kill {name}"),
             };
-            bail!("{UNCHANGED}\n  {name} {}. {remedy}\n  Then repeat this command.", reason.label());
+            bail!("{UNCHANGED}\n  {name} {}. {remedy}", reason.label());
         }
     }
     Ok(nodes.into_iter().map(|(_, node)| node).collect())

@@ -277,7 +277,7 @@ fn report_ended(processes: &mut Processes) -> Result<()> {
         // Show the node's log, unless a signal killed the node.
         let log = if process.was_stopped() { String::new() } else { log_tail(&process.log) };
         match process.is_node {
-            true => say!("\n  {what} To restart it: cargo workbook cluster up\n{log}"),
+            true => say!("\n  {what} {}\n{log}", advice::NEXT_STEP),
             false => error = Some(anyhow!("{what}\n{}", log_tail(&process.log))),
         }
         false

@@ -124,8 +124,8 @@ pub(super) fn scratch_folders(repo: &Repo, servers: &[Server]) -> String {
     discovery::folders(servers).into_iter().map(line).collect()
 }
 
-/// The picture and its footer. So that no node scrolls away, a short terminal loses the empty lines first,
-/// then the nodes' details, then the last notes, and then the footer.
+/// The picture and its footer. So that no advice scrolls away, a short terminal loses the empty lines first,
+/// then the nodes' details, the last notes, the footer, and the last nodes.
 fn layout(table: StatusTable, footer: &str, columns: Option<usize>, rows: Option<usize>) -> String {
     let whole = format!("\n{}\n{footer}", table.lines(columns).join("\n"));
     let Some((columns, rows)) = columns.zip(rows) else { return whole };
@@ -146,11 +146,11 @@ fn layout(table: StatusTable, footer: &str, columns: Option<usize>, rows: Option
         let mut lines =
             Vec::from_iter(compact.iter().map(String::as_str).chain(footer.lines()).filter(has_text));
         lines.push("  All details: cargo workbook cluster status | cat");
-        if fits(&lines) || (table.notes.is_empty() && footer.is_empty()) {
+        if fits(&lines) || (table.rows.is_empty() && table.notes.is_empty() && footer.is_empty()) {
             return lines.join("\n");
         }
-        if table.notes.pop().is_none() {
-            footer = "";
+        if table.notes.pop().is_none() && std::mem::take(&mut footer).is_empty() {
+            table.rows.pop();
         }
     }
 }

@@ -6,8 +6,9 @@ use std::{fs, io};
 
 use terminal::say;
 
+use super::section_servers::SectionServers;
 use super::shape::{Node, Plan};
-use super::{nodes_folder, sentinels};
+use super::{discovery, nodes_folder, sentinels};
 use crate::repo::Repo;
 
 /// A durable node's configuration, in its directory.
@@ -50,12 +51,16 @@ pub(super) fn configured_master(repo: &Repo, node: &Node) -> Option<u16> {
     text.lines().rev().find_map(|line| line.strip_prefix("replicaof "))?.rsplit(' ').next()?.parse().ok()
 }
 
-/// The AOF folder or the snapshot that `up` makes this node load. `None` if there is none, and for a
-/// section's server, whose files we do not know.
-pub(super) fn data_path(repo: &Repo, node: &Node) -> Option<PathBuf> {
-    let name = if node.is_durable { AOF_FOLDER } else { SNAPSHOT_FILE };
-    let path = nodes_folder(repo).join(&node.name).join(name);
-    (node.process_name.is_none() && path.exists()).then_some(path)
+/// Where this node keeps its keys on disk: in an AOF folder, and in a snapshot. We do not know the files of a
+/// section's server, so for that it is the whole scratch folder.
+pub(super) fn data_paths(repo: &Repo, node: &Node) -> Vec<PathBuf> {
+    if node.process_name.is_none() {
+        return [AOF_FOLDER, SNAPSHOT_FILE].map(|name| nodes_folder(repo).join(&node.name).join(name)).into();
+    }
+    match SectionServers::load(repo) {
+        Some(section) => vec![repo.path(section.folder)],
+        None => discovery::folders(&discovery::servers(repo)).into_iter().map(PathBuf::from).collect(),
+    }
 }
 
 /// Deletes a node's persistent files, so that it next starts without the old configuration and keys.

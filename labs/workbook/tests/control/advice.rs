@@ -11,7 +11,7 @@ const TOOLS: &str = r#"
             tr -d '\r' | tail -n 23 | tee screen
     }
     follow() { commands=$(grep -o "$1.*" screen); eval "$commands"; }
-    obey() { commands=$(sed -nE '/Connect with/q; s/^ {6}([^ ]*ha-cli|cp) /\1 /p' screen); eval "${commands:?}"; }
+    obey() { commands=$(sed -nE '/Connect with/q; s/^ {6}([^ ]*ha-cli|cp|kill|cargo) /\1 /p' screen); eval "${commands:?}"; }
 "#;
 
 #[track_caller]
@@ -82,15 +82,15 @@ fn up_starts_no_pair_in_place_of_a_server_that_the_reader_has_started() {
         eval "$(cargo workbook scratch)"
         for port in 7100 7101; do ha-server --port $port > $port.log & await PONG ha-cli -p $port PING; done
         small kill 7100; cargo workbook cluster up || ! ha-cli -p 7000 PING"#;
-    expect(script, &["repeat your own command", "repeat your own command", "refused"]);
+    expect(script, &["repeat your own command", "does not know its options", "cluster status", "refused"]);
 }
 
 #[test]
 #[ignore = "uses the book's ports"]
-fn heal_says_how_to_resume_a_suspended_node() {
+fn heal_waits_until_a_suspended_node_is_resumed() {
     let script = "
         cargo workbook cluster up; small partition master; kill -STOP $(cat target/cluster/replica.pid)
-        small heal; follow 'kill -CONT'; small heal";
+        small heal; small status; obey; small heal";
     expect(script, &["nothing was changed", "replica is suspended", "All nodes reach each other"]);
 }
 

@@ -21,8 +21,10 @@ fn the_advice_keeps_the_keys_of_a_crashed_master_without_an_aof() {
             await link_status:up ha-cli -p 7000 INFO replication
             cargo workbook cluster status; ha-cli -p 7000 GET a; ha-cli -p {last} GET a"
         );
-        let warning = "`up` will empty replica";
-        expect(&script, &[warning, warning, "Split brain", "accepted by replica", "2 keys", "kept\nkept"]);
+        let advice = ["can erase keys on replica", "Writes fail", "SAVE", "REPLICAOF NO ONE", "cluster up"];
+        let result = ["Split brain", "accepted by replica", "2 keys", "kept\nkept"];
+        let screen = expect(&script, &[&advice[..], &result].concat());
+        assert!(!screen.split_once("Split brain").unwrap().1.contains("SAVE"), "{screen}");
     }
 }
 
@@ -55,13 +57,45 @@ fn the_reader_decides_a_split_brain_after_copying_both_sides() {
 
 #[test]
 #[ignore = "uses the book's ports"]
-fn a_suspended_replica_is_compared_before_its_master_restarts() {
+fn a_suspended_replica_is_copied_before_its_master_restarts() {
     let script = "
         cargo workbook cluster up > log; ha-cli -p 7000 SET key kept; await kept ha-cli -p 7001 GET key
         kill -STOP $(cat target/cluster/replica.pid); small kill master; small status
-        grep 'cluster up$' screen && false; follow 'kill -CONT'; small status";
-    let screen = expect(script, &["may hold keys", "may hold keys", "-p 7001 REPLICAOF NO ONE"]);
+        grep 'cluster up$' screen && false; obey; grep -c kept target/cluster/replica/copy-1.rdb; small status";
+    let screen = expect(script, &["can erase keys on replica", "may hold keys", "-p 7001 REPLICAOF NO ONE"]);
     assert!(!screen.contains("has crashed. To restart"), "{screen}");
+}
+
+#[test]
+#[ignore = "uses the book's ports"]
+fn a_suspended_replica_is_copied_before_it_reaches_its_restarted_master() {
+    let script = "
+        cargo workbook cluster up > log; ha-cli -p 7000 SET key kept; await kept ha-cli -p 7001 GET key
+        kill -STOP $(cat target/cluster/replica.pid); cargo workbook cluster kill master
+        small up; obey; await 'link_status:up' ha-cli -p 7001 INFO replication
+        grep kept target/cluster/replica/copy-1.rdb";
+    expect(script, &["kill -STOP", "kill -CONT", "SAVE", "kill -CONT"]);
+}
+
+#[test]
+#[ignore = "uses the book's ports"]
+fn a_promoted_replica_without_a_backlog_keeps_its_writes() {
+    let script = "
+        cargo workbook cluster up > log; ha-cli -p 7000 SET key old; await old ha-cli -p 7001 GET key
+        for port in 7000 7001; do ha-cli -p $port SAVE; done; cargo workbook cluster kill master replica
+        cargo workbook cluster up replica > log; ha-cli -p 7001 REPLICAOF NO ONE; ha-cli -p 7001 SET key newest
+        small up; obey; await link_status:up ha-cli -p 7000 INFO replication; ha-cli -p 7000 GET key";
+    expect(script, &["Split brain", "-p 7000 SAVE", "-p 7000 REPLICAOF", "\nnewest"]);
+}
+
+#[test]
+#[ignore = "uses the book's ports"]
+fn the_crashed_servers_of_a_section_are_copied_with_their_folder() {
+    let script = r#"
+        eval "$(cargo workbook scratch ch01-operating)"; await hello ha-cli -p 7102 GET greeting
+        ha-cli -p 7102 SAVE; cargo workbook cluster kill 7100 7101 7102
+        small status; obey; grep -r hello --include '*.rdb' ../copy-1"#;
+    expect(script, &["cp -R", "To restart them"]);
 }
 
 #[test]
@@ -70,19 +104,22 @@ fn a_crashed_replica_with_the_last_snapshot_is_restarted_without_its_master() {
     let script = "
         cargo workbook cluster up --with-redis > log; ha-cli -p 7000 SET key kept
         await kept ha-cli -p 7001 GET key; ha-cli -p 7001 SAVE
-        cargo workbook cluster kill master replica; cargo workbook cluster up master";
+        cargo workbook cluster kill master replica; small up master; obey; ha-cli -p 7001 GET key";
     let steps = "cluster kill master\n      cargo workbook cluster up replica\n";
-    expect(script, &["`up` will empty replica", "Writes are accepted", steps]);
+    expect(script, &["can erase keys on replica", "Writes are accepted", "cp ", steps, "\nkept"]);
 }
 
 #[test]
 #[ignore = "uses the book's ports"]
-fn a_crashed_relay_is_restarted_without_a_warning() {
+fn a_crashed_relay_is_restarted_after_copying_only_the_nodes_below_it() {
     let script = "
         cargo workbook cluster up --shape tree; ha-cli -p 7000 SET key kept; await kept ha-cli -p 7003 GET key
         small kill replica-1; small status";
-    let screen = expect(script, &["replica-1 is down"]);
-    assert!(!screen.contains("Warning") && !screen.contains("REPLICAOF"), "{screen}");
+    let screen = expect(script, &["-p 7003 SAVE", "replica-1 is down"]);
+    assert!(
+        ["-p 7000 SAVE", "-p 7002 SAVE", "REPLICAOF"].iter().all(|text| !screen.contains(text)),
+        "{screen}"
+    );
 }
 
 #[test]
@@ -126,6 +163,21 @@ const CLUSTER: &str = "
 
 #[test]
 #[ignore = "uses the book's ports"]
+fn both_masters_of_a_partitioned_shard_are_copied_before_it_heals() {
+    let script = format!(
+        "{CLUSTER}; await state=online ha-cli -p 7002 INFO replication
+        replica=$(ha-cli -p 7002 INFO replication | sed -n 's/^slave0.*port=\\([0-9]*\\).*/\\1/p')
+        await link_status:up ha-cli -p $replica INFO replication
+        ha-cli -p 7002 CONFIG SET cluster-node-timeout 600000; cargo workbook cluster partition $replica
+        ha-cli -p $replica CLUSTER FAILOVER TAKEOVER; ha-cli -p 7002 SET key unreplicated
+        small status; obey; follow 'cargo workbook cluster heal'
+        await link_status:up ha-cli -p 7002 INFO replication; grep unreplicated target/cluster/node-2/copy-1.rdb"
+    );
+    expect(&script, &["-p 7002 SAVE", "All nodes reach each other"]);
+}
+
+#[test]
+#[ignore = "uses the book's ports"]
 fn a_cluster_that_has_grown_is_healthy() {
     for (folder, row) in [("target/scratch-1", "7006  master"), ("elsewhere", "Other member: port 7006")] {
         let script = format!(
@@ -136,10 +188,10 @@ fn a_cluster_that_has_grown_is_healthy() {
             ha-cli --cluster reshard 127.0.0.1:7000 --cluster-from all --cluster-to $id --cluster-slots 6 \\
                 --cluster-yes > log
             await 'nodes agree' ha-cli --cluster check 127.0.0.1:7000; cargo workbook cluster status
-            kill -9 $!; for port in {{7000..7005}}; do await disconnected ha-cli -p $port CLUSTER NODES; done
+            kill -9 $!; await refused ha-cli -p 7006 PING
             cargo workbook cluster status"
         );
-        expect(&script, &["Writes are accepted for all slots", row, "repeat your own command"]);
+        expect(&script, &["Writes are accepted for all slots", row, "fail", "repeat your own command"]);
     }
 }
 
@@ -165,7 +217,7 @@ fn nodes_with_a_password_are_restarted_and_left_running() {
         for port in {{7000..7005}}; do printf 'CONFIG SET requirepass secret\nCONFIG REWRITE\n' | ha-cli -p $port; done
         cargo workbook cluster status > screen; cat screen; grep 'No node answers' screen && false
         cargo workbook cluster kill 5; small up; ha-cli -p 7005 -a secret PING
-        small heal; echo secret | obey; ha-cli -p 7000 ECHO open"#
+        small heal; small status; echo secret | obey; ha-cli -p 7000 ECHO open"#
     );
     expect(&script, &["Cannot tell", "has crashed", "Cannot tell", "PONG", "nothing was changed", "\nopen"]);
 }

@@ -111,7 +111,7 @@ fn up_restarts_only_the_named_server_of_a_section() {
         eval "$(cargo workbook scratch ch01-operating)"; await hello ha-cli -p 7102 GET greeting
         cargo workbook cluster kill 7100 7101; cargo workbook cluster up 7101
         ha-cli -p 7101 PING; ! ha-cli -p 7100 PING"#;
-    expect(script, &["can erase keys on 7102", "Restarted 7101", "PONG", "refused"]);
+    expect(script, &["can erase keys on", "7102", "Restarted 7101", "PONG", "refused"]);
 }
 
 #[test]

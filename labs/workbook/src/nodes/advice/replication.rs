@@ -1,52 +1,72 @@
-//! Repairs for nodes without automatic failover: which node to make the master, so that no keys are lost.
+//! Repairs for nodes without automatic failover: which node to make the master.
 
-use std::path::{Path, PathBuf};
-
-use super::data_set::{self, Contents, DataSet};
-use super::steps;
+use super::data_set::{self, DataSet};
+use super::{Repair, UP, steps};
 use crate::nodes::node_status::NodeStatus;
-use crate::nodes::{client, programs, shell, storage};
+use crate::nodes::programs;
 use crate::repo::Repo;
 
+/// How to keep the newest keys in service, if a node `at_risk` is about to get older data from its source.
+pub(super) fn before_reconnecting(
+    repo: &Repo,
+    nodes: &[NodeStatus],
+    at_risk: &[&NodeStatus],
+) -> Option<Repair> {
+    let group = observe(repo, nodes);
+    let is_at_risk = |one: &&DataSet<'_>| at_risk.iter().any(|other| other.node.port == one.port());
+    let is_ahead =
+        |one: &DataSet<'_>| source(one, &group).is_some_and(|source| !source.seems_to_include(one));
+    group.iter().filter(is_at_risk).any(is_ahead).then(|| repair(repo, nodes))?
+}
+
 /// How to get back to one master. `None` if there is nothing to change.
-pub(super) fn repair(repo: &Repo, nodes: &[NodeStatus]) -> Option<String> {
-    let data_sets = data_set::observe(repo, nodes);
-    let group = Vec::from_iter(&data_sets);
-    let Some(master) = data_set::best(&group) else { return Some(undecided(repo, &group)) };
+pub(super) fn repair(repo: &Repo, nodes: &[NodeStatus]) -> Option<Repair> {
+    let group = observe(repo, nodes);
+    let Some(best) = data_set::best(&group) else { return Some(Repair::from(undecided(&group))) };
+    let (client, name, port) = (programs::client_name(repo), &best.status.node.name, best.port());
 
-    let commands = unite(repo, &group, master);
-    let name = &master.status.node.name;
-    let heading = format!("To make {name} the only master, whose keys replace those of the others:");
-    (!commands.is_empty()).then(|| steps(&heading, &commands))
-}
-
-/// The commands after which all running nodes of the group descend from `master`.
-pub(super) fn unite(repo: &Repo, group: &[&DataSet<'_>], master: &DataSet<'_>) -> Vec<String> {
-    let client = programs::client_name(repo);
-    let port = master.port();
-    let running = Vec::from_iter(group.iter().map(|one| one.status).filter(|one| !one.is_down()));
-
-    let promote = (!master.status.is_master()).then(|| format!("{client} -p {port} REPLICAOF NO ONE"));
-    let reconfigure = |other| format!("{client} -p {other} REPLICAOF 127.0.0.1 {port}");
-    promote.into_iter().chain(roots(&running, port).into_iter().map(reconfigure)).collect()
-}
-
-/// Shows the data sets of a group in which none is known to include the others, and leaves the choice to the
-/// reader.
-pub(super) fn undecided(repo: &Repo, group: &[&DataSet<'_>]) -> String {
-    let distinct = data_set::distinct(group);
-    let seen = Vec::from_iter(distinct.iter().map(|one| one.describe())).join("\n");
-    let text = format!("Cannot tell which node has the best data:\n{seen}");
-
-    // A node that answers later may settle the question.
-    if distinct.iter().any(|one| one.contents == Contents::Unknown) {
-        return text;
+    // A replica that is down must load its snapshot while its master cannot overwrite it.
+    let mut commands = Vec::new();
+    let mut running = Vec::from_iter(group.iter().map(|one| one.status).filter(|one| !one.is_down()));
+    if best.status.is_down() {
+        let master = running.extract_if(.., |one| Some(one.node.port) == best.master_port());
+        commands.extend(master.map(|one| format!("cargo workbook cluster kill {}", one.node.name)));
+        commands.push(format!("{UP} {name}"));
     }
-    let heading = format!("{text}\nEach may have writes that another lacks. To copy them to files:");
+
+    commands.extend(best.master_port().map(|_| format!("{client} -p {port} REPLICAOF NO ONE")));
+    let reconfigure = |other| format!("{client} -p {other} REPLICAOF 127.0.0.1 {port}");
+    commands.extend(roots(&running, port).into_iter().map(reconfigure));
+
+    let text =
+        steps(&format!("To make {name} the only master, whose keys replace those of the others:"), &commands);
+    (!commands.is_empty()).then_some(Repair { text, unchanged_master: Some(port) })
+}
+
+/// Whether some replicas follow each other, so that no master's writes reach them.
+pub(super) fn has_cycle(nodes: &[NodeStatus]) -> bool {
+    let above = |one: &&NodeStatus| nodes.iter().find(|other| Some(other.node.port) == one.master_port());
+    nodes.iter().any(|one| std::iter::successors(Some(one), above).nth(nodes.len()).is_some())
+}
+
+/// The data sets of the nodes that answer or are down.
+fn observe<'a>(repo: &Repo, nodes: &'a [NodeStatus]) -> Vec<DataSet<'a>> {
+    nodes.iter().filter(|one| !data_set::is_hidden(one)).map(|one| DataSet::of(repo, one)).collect()
+}
+
+/// The master at the top of this node's tree, whose data it has once all nodes are connected. `None` in a
+/// cycle, and below a master that is not in the group.
+fn source<'s, 'a>(one: &'s DataSet<'a>, group: &'s [DataSet<'a>]) -> Option<&'s DataSet<'a>> {
+    let above = |one: &&DataSet<'_>| group.iter().find(|other| Some(other.port()) == one.master_port());
+    std::iter::successors(Some(one), above).take(group.len()).find(|one| one.master_port().is_none())
+}
+
+/// Shows the data sets of a group in which none includes the others, and leaves the choice to the reader.
+fn undecided(group: &[DataSet<'_>]) -> String {
+    let seen = Vec::from_iter(group.iter().filter(|one| !one.is_empty).map(DataSet::describe)).join("\n");
     format!(
-        "{}\nThen choose the master. Send it REPLICAOF NO ONE, and the others \
-         REPLICAOF 127.0.0.1 with its port.",
-        steps(&heading, &backups(repo, &distinct))
+        "Cannot tell which node has the best data:\n{seen}\nCompare them, and choose the master. \
+         Send it REPLICAOF NO ONE, and the others REPLICAOF 127.0.0.1 with its port."
     )
 }
 
@@ -64,29 +84,4 @@ pub(super) fn roots(group: &[&NodeStatus], master: u16) -> Vec<u16> {
         }
     }
     roots
-}
-
-/// The commands that copy these data sets to new files, because a synchronisation overwrites the node's own.
-pub(super) fn backups(repo: &Repo, data_sets: &[&DataSet<'_>]) -> Vec<String> {
-    let mut taken = Vec::new();
-    data_sets.iter().filter_map(|one| backup(repo, one.status, &mut taken)).flatten().collect()
-}
-
-/// `taken` collects the names of the copies, because the servers of a section share a folder.
-fn backup(repo: &Repo, one: &NodeStatus, taken: &mut Vec<PathBuf>) -> Option<Vec<String>> {
-    let port = one.node.port;
-    let setting = |name| client::ask_list(port, &format!("CONFIG GET {name}")).ok()?.pop();
-    let from = match one.is_down() {
-        true => storage::data_path(repo, &one.node)?,
-        false => Path::new(&setting("dir")?).join(setting("dbfilename")?),
-    };
-
-    let (cp, extension) = if from.is_dir() { ("cp -R", "") } else { ("cp", ".rdb") };
-    let mut names = (1..=u16::MAX).map(|number| from.with_file_name(format!("copy-{number}{extension}")));
-    let to = names.find(|name| !name.exists() && !taken.contains(name))?;
-    let copy = format!("{cp} {} {}", shell::path(repo, &from), shell::path(repo, &to));
-    taken.push(to);
-
-    let save = (!one.is_down()).then(|| format!("{} -p {port} SAVE", programs::client_name(repo)));
-    Some(save.into_iter().chain([copy]).collect())
 }

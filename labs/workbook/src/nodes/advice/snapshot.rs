@@ -4,6 +4,8 @@ use std::fs::File;
 use std::io::Read;
 use std::path::Path;
 
+use crate::repo;
+
 /// The magic word and the version, such as `REDIS0010`.
 const SIGNATURE_LENGTH: usize = 9;
 /// The auxiliary fields take about 200 bytes.
@@ -17,6 +19,15 @@ pub(super) struct Header {
     pub(super) is_empty: bool,
     pub(super) replication_id: Option<String>,
     pub(super) offset: Option<u64>,
+}
+
+/// Whether this is, or contains, a snapshot with keys or an AOF with commands.
+pub(super) fn may_have_keys(path: &Path) -> bool {
+    match path.extension().and_then(|extension| extension.to_str()) {
+        Some("rdb") => path.exists() && !header(path).is_empty,
+        Some("aof") => path.metadata().is_ok_and(|file| file.len() > 0),
+        _ => repo::sorted_entries(path).unwrap_or_default().iter().any(|entry| may_have_keys(entry)),
+    }
 }
 
 /// A file that cannot be read or parsed counts as one with keys from an unknown history.

@@ -21,8 +21,8 @@ pub(super) fn all(repo: &Repo) -> Result<()> {
         ensure!(
             discovery::exited(repo, &discovery::servers(repo)).is_empty(),
             "a server that you have started is down, and `up` does not know its options.\n  \
-             To restart it: {}\n  To start other nodes instead: cargo workbook cluster up --shape pair",
-            advice::BY_HAND
+             {}\n  To start other nodes instead: cargo workbook cluster up --shape pair",
+            advice::NEXT_STEP
         );
     }
     up(repo, &UpOptions::default())
@@ -59,8 +59,8 @@ pub(super) fn named(repo: &Repo, names: &[String]) -> Result<()> {
         let target = find(plan.as_ref(), &targets, name);
         ensure!(
             target.is_ok() || !name.parse().is_ok_and(|port| by_hand.contains(&port)),
-            "`up` does not know the options of {name}.\n  To restart it: {}",
-            advice::BY_HAND
+            "`up` does not know the options of {name}.\n  {}",
+            advice::NEXT_STEP
         );
         let target = target?;
         if chosen.iter().all(|other| other.port != target.port) {
