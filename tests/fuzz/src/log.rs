@@ -1,9 +1,9 @@
 //! Fuzzes the reader behind `cargo workbook cluster log`.
 
-use workbook::log::{Layout, Reader, Timeline};
+use workbook::log::{Account, Layout, Reader};
 
 /// Reads `data` as several logs, which are separated by form feeds. The first line of each is its path.
-pub fn read(mut reader: Reader, data: &[u8]) -> Timeline {
+pub fn read(mut reader: Reader, data: &[u8]) -> Account {
     for file in data.split(|byte| *byte == b'\x0c') {
         let (path, log) = file.split_at(file.iter().position(|byte| *byte == b'\n').unwrap_or(0));
         reader.read(&String::from_utf8_lossy(path), log).expect("the log is in memory");
@@ -20,9 +20,9 @@ pub fn check(data: &[u8]) {
     let tiny = Layout { all: false, columns: Some(1), rows: Some(1) };
     let layouts = [Layout::default(), Layout { all: true, columns: Some(80), rows: Some(24) }, tiny];
     for reader in [Reader::default(), Reader::with_routine_lines()] {
-        let timeline = read(reader, data);
-        let reports = layouts.map(|layout| timeline.report(layout));
-        for text in reports.into_iter().chain([false, true].map(|all| timeline.lines(all))) {
+        let account = read(reader, data);
+        let reports = layouts.map(|layout| account.report(layout));
+        for text in reports.into_iter().chain([false, true].map(|all| account.lines(all))) {
             assert!(
                 !text.contains(|ch: char| ch.is_control() && ch != '\n'),
                 "a control character: {text:?}"

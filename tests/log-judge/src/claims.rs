@@ -10,14 +10,13 @@ use std::collections::BTreeSet;
 
 use core_types::Broken;
 use sim::{HostId, Tally};
-use workbook::log::{Conclusion, Cost, Finding, Node, Timeline};
+use workbook::log::{Account, Conclusion, Cost, Finding, Node, StepId};
 
 use crate::files::Files;
 use crate::truth::{Line, Step, Truth};
 
 const TRUE: &str = "each conclusion from the logs is true";
 const ONCE: &str = "no promotion is reported twice";
-const CLOCKS: &str = "lines are in an impossible order only if a clock is wrong";
 
 /// `Err` says why a claim is false.
 type Verdict<T = ()> = Result<T, String>;
@@ -36,28 +35,19 @@ use ensure;
 pub(crate) struct Case<'a> {
     pub(crate) truth: &'a Truth,
     pub(crate) files: &'a Files<'a>,
-    pub(crate) timeline: &'a Timeline,
+    pub(crate) account: &'a Account,
     /// The last step that the logs have.
     pub(crate) end: Step,
 }
 
 impl<'a> Case<'a> {
     pub(crate) fn check_claims(&self, tally: &mut Tally) -> Result<(), Broken> {
-        for conclusion in self.timeline.conclusions() {
+        for conclusion in self.account.conclusions() {
             let kind = self.check(conclusion).map_err(|why| self.broken(TRUE, &why, &[conclusion]))?;
             tally.count(kind, 1);
         }
         self.reported_failovers().map_err(|twice| self.broken(ONCE, "these are one event", &twice))?;
 
-        for logs in self.timeline.impossible_orders() {
-            if !logs
-                .iter()
-                .any(|log| self.host_of_log(log).is_ok_and(|host| self.files.has_wrong_clock(host)))
-            {
-                return Err(Broken::new(CLOCKS, format!("{logs:?} have the right time")));
-            }
-            tally.count("impossible orders", 1);
-        }
         Ok(())
     }
 
@@ -74,25 +64,18 @@ impl<'a> Case<'a> {
                 ("Promotion", self.promotion(lines, *cause, new, old, *has_replaced).map(drop))
             }
             Demotion { node, master } => ("Demotion", self.demotion(lines, node, master)),
-            TwoMasters { old, new } => ("TwoMasters", self.two_masters(lines, old, new)),
-            NoLeader { source } => ("NoLeader", self.no_leader(lines, source)),
 
-            StillDown { name, node, observers, is_master, may_be_replaced } => {
-                ("StillDown", self.still_down(name.as_deref(), node, observers, *is_master, *may_be_replaced))
+            StillDown { name, node, observers, role, may_be_replaced } => {
+                ("StillDown", self.still_down(name.as_deref(), node, observers, *role, *may_be_replaced))
             }
-            Recovered { node, observers, doubters, is_replica } => {
-                ("Recovered", self.recovered(lines, node, observers, doubters, *is_replica))
+            Recovered { node, observers, doubters } => {
+                ("Recovered", self.recovered(lines, node, observers, doubters))
             }
             NoFailover { master } => ("NoFailover", self.no_failover(lines, master)),
             Obstacle { node } => ("Obstacle", self.obstacle(lines, node)),
-            Stalled(stage) => ("Stalled", self.stalled(lines, *stage)),
-            LostElections { name, attempts, votes } => {
-                ("LostElections", self.lost_elections(name.as_deref(), attempts, *votes))
-            }
-            SentinelsDown { observer, sentinels } => {
-                ("SentinelsDown", self.sentinels_down(observer, sentinels))
-            }
+            NoQuorum => ("NoQuorum", self.no_quorum(lines)),
             Stopped { nodes, is_everywhere } => ("Stopped", self.stopped(lines, nodes, *is_everywhere)),
+            Interrupted { nodes } => ("Interrupted", self.interrupted(lines, nodes)),
             Resumed { nodes } => ("Resumed", self.resumed(lines, nodes)),
             Exit { node, is_final } => ("Exit", self.exit(lines, node, *is_final)),
 
@@ -103,36 +86,18 @@ impl<'a> Case<'a> {
                 let kind = if *cost == Cost::Nothing { "Rejoined at no cost" } else { "Rejoined" };
                 (kind, self.rejoined(lines, node, master, *cost))
             }
-            NotRejoined { old, new } => ("NotRejoined", self.not_rejoined(lines, old, new)),
+            NotRejoined { old, new, .. } => ("NotRejoined", self.not_rejoined(lines, old, new)),
             EmptyMaster { replica, master, evidence } => {
                 ("EmptyMaster", self.empty_master(lines, replica, master, *evidence))
             }
-            OtherHistory { replica, master } => ("OtherHistory", self.other_history(lines, replica, master)),
-            RepeatedSyncs { replica, master, count, span, reasons } => {
-                ("RepeatedSyncs", self.repeated_syncs(lines, replica, master, *count, *span, reasons))
+            RepeatedSyncs { replica, master, count, span } => {
+                ("RepeatedSyncs", self.repeated_syncs(lines, replica, master, *count, *span))
             }
-            LinkBreaks { replica } => ("LinkBreaks", self.link_breaks(lines, replica)),
             LinkDown { replicas, master, error: _ } => ("LinkDown", self.link_down(replicas, master)),
-            Synced { replicas, result } => ("Synced", self.synced(lines, replicas, *result)),
 
-            Unmatched { nodes, candidates } => ("Unmatched", self.unmatched(nodes, candidates)),
+            Unmatched { nodes } => ("Unmatched", nodes.iter().try_for_each(|node| self.host(node).map(drop))),
         };
         verdict.map(|()| kind)
-    }
-
-    /// If the log of an unmatched node has been read, it must be a candidate.
-    fn unmatched(&self, nodes: &[Node], candidates: &[Node]) -> Verdict {
-        let candidates = self.hosts(candidates)?;
-        let mut authors = BTreeSet::new();
-        for conclusion in self.timeline.conclusions() {
-            authors.extend(self.lines(conclusion)?.iter().map(|line| line.host));
-        }
-        for node in nodes {
-            let host = self.host(node)?;
-            let is_read = authors.contains(&host) && self.has_name_in_file(host, node);
-            ensure!(candidates.contains(&host) || !is_read, "{node} is {}", self.truth.name(host));
-        }
-        Ok(())
     }
 
     /// Whether a host has still had this address or ID when its file begins, or has got it later.
@@ -179,8 +144,8 @@ impl<'a> Case<'a> {
     }
 
     pub(crate) fn lines(&self, conclusion: &Conclusion) -> Verdict<Vec<&'a Line>> {
-        let find = |line: &usize| {
-            let (log, text) = self.timeline.line(*line);
+        let find = |line: &StepId| {
+            let (log, text) = self.account.line(*line);
             self.files
                 .find(self.host_of_log(log)?, text)
                 .ok_or_else(|| format!("{log} has not logged {text}"))
@@ -193,7 +158,7 @@ impl<'a> Case<'a> {
         let mut detail = why.to_owned();
         for Conclusion { finding, lines } in conclusions {
             detail += &format!("\n  claim:  {finding:?}");
-            for (log, text) in lines.iter().map(|line| self.timeline.line(*line)) {
+            for (log, text) in lines.iter().map(|line| self.account.line(*line)) {
                 detail += &format!("\n    {log}  {text}");
             }
         }

@@ -6,7 +6,7 @@ use std::path::Path;
 use chrono::DateTime;
 use core_types::Rng;
 use sim::HostId;
-use workbook::log::{FORMAT, Reader, Timeline};
+use workbook::log::{Account, FORMAT, Reader};
 
 use crate::truth::{Line, Step, Truth};
 
@@ -96,7 +96,7 @@ impl<'t> Files<'t> {
         self.files.iter().map(move |(host, lines)| (format!("{}.log", self.truth.name(*host)), text(lines)))
     }
 
-    pub(crate) fn read(&self) -> Timeline {
+    pub(crate) fn read(&self) -> Account {
         let mut reader = Reader::default();
         for (name, text) in self.texts() {
             reader.read(&name, text.as_bytes()).expect("memory can be read");

@@ -58,8 +58,8 @@ pub fn judge(
     for end in ends(&truth, &mut rng) {
         for damage in Damage::draw_each(&truth, end, &mut rng) {
             let files = Files::collect(&truth, end, &damage);
-            let timeline = files.read();
-            let case = Case { truth: &truth, files: &files, timeline: &timeline, end };
+            let account = files.read();
+            let case = Case { truth: &truth, files: &files, account: &account, end };
             let verdict = case.check_claims(&mut tally).and_then(|()| match damage {
                 Damage::None => case.check_omissions(&mut tally),
                 _ => Ok(()),

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use core_types::Broken;
 use sim::{HostId, Tally};
-use workbook::log::{Finding, Node};
+use workbook::log::{Finding, LastRole, Node};
 
 use crate::claims::Case;
 use crate::truth::{State, Step};
@@ -32,7 +32,7 @@ impl Case<'_> {
         for (name, master) in self.masters() {
             let Some(is_reported) = self.is_outage_reported(name, master) else { continue };
             if !is_reported {
-                let all = Vec::from_iter(self.timeline.conclusions());
+                let all = Vec::from_iter(self.account.conclusions());
                 return Err(self.broken(OUTAGES, &format!("it omits {}", self.truth.name(master)), &all));
             }
             tally.count("unavailable masters that had to be reported", 1);
@@ -81,15 +81,15 @@ impl Case<'_> {
     fn is_outage_reported(&self, name: Option<&str>, master: HostId) -> Option<bool> {
         let is_master = |node: &Node| self.host(node) == Ok(master);
         let any = |is_report: &dyn Fn(&Finding) -> bool| {
-            self.timeline.conclusions().any(|one| is_report(&one.finding))
+            self.account.conclusions().any(|one| is_report(&one.finding))
         };
         let state = self.truth.state(master, self.end);
 
         if let Some(flagged) =
             self.running().filter_map(|(host, _)| self.flagged_at(host, name, master)).max()
         {
-            return Some(self.timeline.conclusions().any(|conclusion| match &conclusion.finding {
-                Finding::StillDown { node, is_master: role, .. } => is_master(node) && *role != Some(false),
+            return Some(self.account.conclusions().any(|conclusion| match &conclusion.finding {
+                Finding::StillDown { node, role, .. } => is_master(node) && *role != LastRole::Replica,
                 // The observers disagree, and the latest news is that the master has answered.
                 Finding::Recovered { node, doubters, .. } => {
                     let lines = self.lines(conclusion).unwrap_or_default();

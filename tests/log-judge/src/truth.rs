@@ -5,10 +5,10 @@ mod failovers;
 mod state;
 mod syncs;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
-use core_types::{LogLevel, Millis, RunId};
-use sim::nodes::{NodeHost, rules};
+use core_types::{LogLevel, Millis};
+use sim::nodes::rules;
 use sim::world::LogLine;
 use sim::{Conn, HostId, World};
 
@@ -52,8 +52,6 @@ pub(crate) struct Truth {
     pub(crate) failovers: Vec<Failover>,
     pub(crate) syncs: Vec<Sync>,
     pub(crate) last_step: Step,
-    /// The votes that sentinels have sent: the voter, the candidate's ID and the epoch.
-    votes: BTreeSet<(HostId, RunId, u64)>,
     client_fields: ClientFields,
     /// How many of the world's lines have been copied.
     copied: usize,
@@ -84,11 +82,6 @@ impl Truth {
             if before != Some(&state) {
                 self.record_change(world, id, state);
             }
-        }
-        if let Some(tap) = world.get::<NodeHost>(id).and_then(NodeHost::sentinel_tap) {
-            // One step sends at most one vote for each master.
-            let latest = tap.votes().iter().rev().take(self.names.len());
-            self.votes.extend(latest.map(|(candidate, epoch)| (id, *candidate, epoch.0)));
         }
         self.record_syncs(world);
         for logged in &world.logs()[self.copied..] {
@@ -157,14 +150,6 @@ impl Truth {
     /// The host that has had this ID or IP address.
     pub(crate) fn host(&self, alias: &str) -> Option<HostId> {
         self.aliases.get(alias).copied()
-    }
-
-    /// How many other sentinels have sent a vote for this one.
-    pub(crate) fn voters(&self, candidate: HostId, epoch: u64) -> usize {
-        let is_for_it = |(voter, id, its_epoch): &&(HostId, RunId, u64)| {
-            *voter != candidate && *its_epoch == epoch && self.host(id.as_str()) == Some(candidate)
-        };
-        self.votes.iter().filter(is_for_it).count()
     }
 
     /// Whether a node in this state flags `host` as down: as the master `name`, or else in any way.

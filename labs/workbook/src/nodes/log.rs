@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, ensure};
 use clap::Args;
 use flate2::bufread::MultiGzDecoder;
-use workbook::log::{self, Change, Layout, Reader, Seen, Timeline, YOU};
+use workbook::log::{self, Account, Change, Layout, Reader, Seen, YOU};
 
 use super::shape::{Node, Plan};
 use super::{TEST_FOLDER, action_log, log_path, nodes_folder, status};
@@ -50,16 +50,16 @@ pub(crate) fn run(options: &Options) -> Result<()> {
         let files = if path.is_dir() { logs_in(path)? } else { vec![path.clone()] };
         files.iter().try_for_each(|file| read_file(&mut reader, &file.to_string_lossy(), file))?;
     }
-    let timeline = reader.finish();
+    let account = reader.finish();
     ensure!(
-        timeline.has_lines(),
+        account.has_lines(),
         "no line is from the log of Redis, Valkey or ha-server (lines read: {}). Such a line looks like this, \
          after any prefix:\n\n  1:M 02 Jan 2027 20:00:00.000 * Ready to accept connections\n\n\
          Valkey's logfmt and JSON work too.",
-        timeline.unreadable_lines()
+        account.unreadable_lines()
     );
     let layout = Layout { all: options.all, columns: terminal::columns(), rows: terminal::rows() };
-    print!("{}", if options.lines { timeline.lines(options.all) } else { timeline.report(layout) });
+    print!("{}", if options.lines { account.lines(options.all) } else { account.report(layout) });
     Ok(())
 }
 
@@ -131,7 +131,7 @@ fn own_logs(repo: &Repo) -> Vec<PathBuf> {
     logs
 }
 
-fn own_timeline(repo: &Repo, logs: &[PathBuf]) -> Option<Timeline> {
+fn own_account(repo: &Repo, logs: &[PathBuf]) -> Option<Account> {
     let mut reader = Reader::default();
     read_own(repo, logs, &mut reader).ok().map(|()| reader.finish())
 }
@@ -152,11 +152,11 @@ pub(super) fn timeline(repo: &Repo, folder: &Path, bystanders: &[Node], height: 
         let start = text.split_inclusive('\n').take_while(|line| !line.contains("Ready to accept"));
         reader.read(&log.to_string_lossy(), String::from_iter(start).as_bytes()).ok()?;
     }
-    let timeline = Some(reader.finish()).filter(Timeline::has_lines)?;
+    let account = Some(reader.finish()).filter(Account::has_lines)?;
 
     // A report ends with its conclusions, after an empty line. They take a varying share of its screen.
     let without_conclusions = |screen: usize| {
-        let report = timeline.report(Layout { all: false, columns: terminal::columns(), rows: Some(screen) });
+        let report = account.report(Layout { all: false, columns: terminal::columns(), rows: Some(screen) });
         report.rsplit_once("\n\n").map(|(rows, _)| rows.to_owned())
     };
     let fits = |rows: &String| rows.lines().count() <= height;
@@ -165,7 +165,7 @@ pub(super) fn timeline(repo: &Repo, folder: &Path, bystanders: &[Node], height: 
 
 /// Whether the current nodes have logged a promotion or a demotion.
 pub(super) fn has_role_change(repo: &Repo) -> bool {
-    own_timeline(repo, &own_logs(repo)).is_some_and(|timeline| timeline.has_role_change())
+    own_account(repo, &own_logs(repo)).is_some_and(|account| account.has_role_change())
 }
 
 /// Reports what the current nodes log from now on.
@@ -173,7 +173,7 @@ pub(super) struct Follower {
     pub(super) began: i64,
     seen: Seen,
     /// The logs as they were last read, and their total length then.
-    timeline: Option<Timeline>,
+    account: Option<Account>,
     length: u64,
 }
 
@@ -182,7 +182,7 @@ impl Follower {
     const DELAY: i64 = 400;
 
     pub(super) fn new() -> Follower {
-        Follower { began: log::now(), seen: Seen::default(), timeline: None, length: 0 }
+        Follower { began: log::now(), seen: Seen::default(), account: None, length: 0 }
     }
 
     /// The rows that are new since the last call.
@@ -200,12 +200,9 @@ impl Follower {
         let files = logs.iter().cloned().chain([action_log::path(repo)]);
         let length = files.filter_map(|file| Some(file.metadata().ok()?.len())).sum();
         if std::mem::replace(&mut self.length, length) != length {
-            self.timeline = own_timeline(repo, &logs);
+            self.account = own_account(repo, &logs);
         }
-        self.timeline
-            .iter()
-            .flat_map(|timeline| timeline.changes(self.began..until, &mut self.seen))
-            .collect()
+        self.account.iter().flat_map(|account| account.changes(self.began..until, &mut self.seen)).collect()
     }
 }
 

@@ -1,9 +1,7 @@
 //! Claims about who is down, and about why no failover has followed.
 
-use std::collections::BTreeSet;
-
 use sim::HostId;
-use workbook::log::{Node, Stage};
+use workbook::log::{LastRole, Node};
 
 use super::{Case, Verdict, ensure};
 use crate::truth::{Line, State, Step, View};
@@ -30,7 +28,7 @@ impl<'a> Case<'a> {
         name: Option<&str>,
         node: &Node,
         observers: &[Node],
-        is_master: Option<bool>,
+        role: LastRole,
         may_be_replaced: bool,
     ) -> Verdict {
         let host = self.host(node)?;
@@ -40,8 +38,9 @@ impl<'a> Case<'a> {
         }
 
         // For sentinels, the master is the node that they monitor. The flags have shown that.
-        let role = if name.is_some() { Some(true) } else { self.was_master(host, self.end) };
-        ensure!(is_master.is_none() || is_master == role, "its last role is the other one");
+        let is_master = (role != LastRole::Unknown).then_some(role == LastRole::Master);
+        let actual = if name.is_some() { Some(true) } else { self.was_master(host, self.end) };
+        ensure!(is_master.is_none() || is_master == actual, "its last role is the other one");
 
         // A failover that the account reports must not be denied in its next sentence.
         let mut failovers = self.truth.failovers.iter().enumerate().filter(|(_, one)| one.step <= self.end);
@@ -59,7 +58,6 @@ impl<'a> Case<'a> {
         node: &Node,
         observers: &[Node],
         doubters: &[Node],
-        is_replica: bool,
     ) -> Verdict {
         let host = self.host(node)?;
         self.hosts(&[observers, doubters].concat())?;
@@ -72,7 +70,6 @@ impl<'a> Case<'a> {
                 members.count() + usize::from(state.failed.is_empty() && self.truth.flags(state, None, host))
             };
             ensure!(flags(after) < flags(before), "{} has cleared no flag of it", self.truth.name(observer));
-            ensure!(!is_replica || self.was_master(host, line.step) == Some(false), "it was a master");
         }
         for doubter in self.hosts(doubters)? {
             let has_flagged =
@@ -107,67 +104,9 @@ impl<'a> Case<'a> {
         Ok(())
     }
 
-    pub(super) fn stalled(&self, lines: &[&Line], stage: Stage) -> Verdict {
-        let [before, after] = self.change(lines[0])?;
-        let is_reached = |view: &View| match stage {
-            Stage::Flagged => view.is_down,
-            Stage::Agreed => view.has_quorum,
-            Stage::Attempted => view.attempt.is_some(),
-        };
-        let is_reached_in_cluster = match stage {
-            Stage::Flagged => false,
-            Stage::Agreed => !after.failed.is_empty(),
-            Stage::Attempted => before.is_master == Some(false),
-        };
-        let mut views = before.views.iter().chain(&after.views);
-        ensure!(is_reached_in_cluster || views.any(is_reached), "the failover has not got so far");
-        Ok(())
-    }
-
-    pub(super) fn lost_elections(
-        &self,
-        name: Option<&str>,
-        attempts: &[(Node, u64)],
-        votes: Option<u64>,
-    ) -> Verdict {
-        let mut seen = BTreeSet::new();
-        for (node, epoch) in attempts {
-            let host = self.host(node)?;
-            ensure!(seen.insert((host, epoch)), "an attempt is counted twice");
-            let states = || self.truth.states(host, self.end).map(|(_, state)| state);
-            let has_attempt = |is_leader| {
-                states().any(|state| state.views(name).any(|view| view.attempt == Some((*epoch, is_leader))))
-            };
-            let (has_stood, has_won) = match name {
-                Some(_) => (has_attempt(false), has_attempt(true)),
-                None => (
-                    states().any(|state| state.epoch == *epoch && state.is_master == Some(false)),
-                    self.truth.failovers.iter().any(|one| (one.new, one.epoch) == (host, *epoch)),
-                ),
-            };
-            ensure!(has_stood, "{node} was no candidate in epoch {epoch}");
-            ensure!(!has_won, "{node} has won in epoch {epoch}");
-        }
-
-        // A vote can be lost on its way, so the votes that were sent are only an upper limit.
-        let sent = |(host, epoch): &(HostId, &u64)| self.truth.voters(*host, **epoch) as u64 + 1;
-        let most = seen.iter().map(sent).max();
-        ensure!(votes <= most, "none had more than {most:?} votes");
-        Ok(())
-    }
-
-    pub(super) fn sentinels_down(&self, observer: &Node, sentinels: &[Node]) -> Verdict {
-        let sentinels = self.hosts(sentinels)?;
-        let observer = self.host(observer)?;
-        // One step can set a flag and then clear another.
-        let flags_all = |(step, state): (Step, &State)| {
-            let before = self.truth.state(observer, step - 1);
-            let views = || before.into_iter().chain([state]).flat_map(|state| &state.views);
-            let is_silent = |host| views().any(|view| view.silent_sentinels.contains(host));
-            views().any(|view| view.is_down || view.attempt.is_some()) && sentinels.iter().all(is_silent)
-        };
-        let has_flagged = self.truth.states(observer, self.end).any(flags_all);
-        ensure!(has_flagged, "it has never flagged them all while a master was down");
+    pub(super) fn no_quorum(&self, lines: &[&Line]) -> Verdict {
+        let mut views = self.change(lines[0])?.into_iter().flat_map(|state| &state.views);
+        ensure!(views.any(|view| view.is_down), "no master was flagged");
         Ok(())
     }
 
@@ -191,6 +130,15 @@ impl<'a> Case<'a> {
         };
         let is_partial = self.files.are_complete && self.truth.hosts.keys().any(has_resumed);
         ensure!(!is_everywhere || !is_partial, "another node has stopped later, and serves again");
+        Ok(())
+    }
+
+    pub(super) fn interrupted(&self, lines: &[&Line], nodes: &[Node]) -> Verdict {
+        for host in self.hosts(nodes)? {
+            let line = lines.iter().find(|line| line.host == host).ok_or("a node has no line")?;
+            let [_, after] = self.change(line)?;
+            ensure!(!after.serves, "{} has not stopped", self.truth.name(host));
+        }
         Ok(())
     }
 

@@ -1,7 +1,7 @@
 //! Claims about synchronisations, and about what they have discarded.
 
 use sim::HostId;
-use workbook::log::{Cost, Emptiness, Gap, Node, Reason, SyncResult};
+use workbook::log::{Cost, Emptiness, Gap, Node};
 
 use super::{Case, Verdict, ensure};
 use crate::truth::{Answer, Line, Origin, Sync};
@@ -82,8 +82,8 @@ impl<'a> Case<'a> {
         is_done: bool,
     ) -> Verdict {
         self.any_sync(lines, (self.host_if_named(replica)?, Some(self.host(master)?)), |sync, answer| {
-            let actual = reason(sync, answer);
-            ensure!(actual == Some(Reason::Ahead(bytes)), "the reason for the sync is {actual:?}");
+            let actual = excess(sync, answer);
+            ensure!(actual == Some(bytes), "the replica was {actual:?} bytes ahead");
             let shared = answer.history.earlier.map_or(0, |earlier| earlier.offset.0);
             match gap {
                 Gap::NeverReceived => {
@@ -126,7 +126,7 @@ impl<'a> Case<'a> {
                 }
                 Cost::UnknownAfterRestart => ensure!(process > Some(1), "it has not restarted"),
                 Cost::UnfinishedCopy => ensure!(!self.is_shown_done(lines, sync), "the sync has finished"),
-                Cost::UnknownAfterPartialSync | Cost::Copy => {}
+                Cost::Copy => {}
             }
             Ok(())
         })
@@ -158,15 +158,6 @@ impl<'a> Case<'a> {
         })
     }
 
-    pub(super) fn other_history(&self, lines: &[&Line], replica: &Node, master: &Node) -> Verdict {
-        self.any_sync(lines, (Some(self.host(replica)?), Some(self.host(master)?)), |sync, answer| {
-            let actual = reason(sync, answer);
-            ensure!(actual == Some(Reason::OtherHistory), "the reason for the sync is {actual:?}");
-            ensure!(self.is_done(lines, sync), "the sync has not finished");
-            Ok(())
-        })
-    }
-
     pub(super) fn repeated_syncs(
         &self,
         lines: &[&Line],
@@ -174,7 +165,6 @@ impl<'a> Case<'a> {
         master: &Option<Node>,
         count: usize,
         span: i64,
-        reasons: &[Reason],
     ) -> Verdict {
         let mut syncs = self.syncs_at(lines, Some(self.host(replica)?), self.host_if_named(master)?);
         syncs.retain(|(_, answer)| answer.is_full);
@@ -188,9 +178,6 @@ impl<'a> Case<'a> {
             (sync.master, process(sync.replica, sync.asked), process(sync.master, answer.step))
         };
         ensure!(syncs.iter().all(|sync| processes(sync) == processes(&syncs[0])), "a node has restarted");
-        let is_reason =
-            |claimed: &Reason| syncs.iter().any(|(sync, answer)| reason(sync, answer) == Some(*claimed));
-        ensure!(reasons.iter().all(is_reason), "one of the reasons is wrong");
 
         // Either side may have measured the time.
         let [(first, first_answer), (last, last_answer)] = [syncs[0], syncs[syncs.len() - 1]];
@@ -201,45 +188,11 @@ impl<'a> Case<'a> {
         ensure!(has_jumped || is_right, "they were {} apart", spans[0]);
         Ok(())
     }
-
-    pub(super) fn link_breaks(&self, lines: &[&Line], replica: &Node) -> Verdict {
-        let replica = self.host(replica)?;
-        for line in lines {
-            let has_served =
-                |sync: &Sync| (sync.replica, sync.master) == (replica, line.host) && sync.asked < line.step;
-            let is_its_link = line.host == replica || self.truth.syncs.iter().any(has_served);
-            ensure!(is_its_link, "a line is about another link");
-        }
-        Ok(())
-    }
-
-    pub(super) fn synced(&self, lines: &[&Line], replicas: &[Node], result: SyncResult) -> Verdict {
-        for replica in self.hosts(replicas)? {
-            self.any_sync(lines, (Some(replica), None), |sync, answer| {
-                let own = Vec::from_iter(lines.iter().copied().filter(|line| line.host == replica));
-                let is_right = match result {
-                    SyncResult::Partial => !answer.is_full,
-                    SyncResult::Full => answer.is_full && self.is_done(&own, sync),
-                    SyncResult::Unfinished => answer.is_full && !self.is_shown_done(&own, sync),
-                };
-                ensure!(is_right, "the sync of {} went otherwise", self.truth.name(replica));
-                Ok(())
-            })?;
-        }
-        Ok(())
-    }
 }
 
-/// Why a sync is a full one.
-fn reason(sync: &Sync, answer: &Answer) -> Option<Reason> {
-    let earlier = answer.history.earlier;
-    answer.is_full.then(|| match sync.position {
-        None => Reason::NoHistory,
-        Some((id, _)) if id == answer.history.id => Reason::NotInBacklog,
-        Some((id, offset)) => match earlier.filter(|earlier| earlier.id == id) {
-            Some(earlier) if offset > earlier.offset.0 => Reason::Ahead(offset - earlier.offset.0),
-            Some(_) => Reason::NotInBacklog,
-            None => Reason::OtherHistory,
-        },
-    })
+/// By how many bytes a refused replica is beyond the history that it shares with its master.
+fn excess(sync: &Sync, answer: &Answer) -> Option<u64> {
+    let (id, offset) = sync.position.filter(|(id, _)| answer.is_full && *id != answer.history.id)?;
+    let earlier = answer.history.earlier.filter(|earlier| earlier.id == id)?;
+    offset.checked_sub(earlier.offset.0).filter(|bytes| *bytes > 0)
 }

@@ -104,7 +104,7 @@ impl<'a> Case<'a> {
     /// Two conclusions that are about the same event.
     pub(crate) fn reported_failovers(&self) -> Result<BTreeMap<usize, &'a Conclusion>, Vec<&'a Conclusion>> {
         let (mut failovers, mut promotions) = (Vec::new(), BTreeMap::new());
-        for conclusion in self.timeline.conclusions() {
+        for conclusion in self.account.conclusions() {
             let lines = || self.lines(conclusion).unwrap_or_default();
             match &conclusion.finding {
                 Finding::Failover { name, new, old, epoch } => {
@@ -147,39 +147,6 @@ impl<'a> Case<'a> {
             actual == Some(master) || (actual.is_some() && is_passed_on),
             "it has not turned to that node"
         );
-        Ok(())
-    }
-
-    pub(super) fn two_masters(&self, lines: &[&Line], old: &Node, new: &Node) -> Verdict {
-        let (old, new) = (self.host(old)?, self.host(new)?);
-        let until = lines.iter().map(|line| line.step).max().unwrap_or(0);
-        let promotion = self.truth.promotions.iter().rfind(|one| one.new == new && one.step <= until);
-        let since = promotion.ok_or("the new master was never promoted")?.step;
-
-        let is_master =
-            |host, step| self.truth.state(host, step).is_some_and(|state| state.is_master == Some(true));
-        let changes = self.truth.states(old, until).map(|(step, _)| step).take_while(|step| *step > since);
-        let overlaps = changes.chain([since]).any(|step| is_master(old, step) && is_master(new, step));
-        ensure!(overlaps, "they were never masters at the same time");
-        Ok(())
-    }
-
-    pub(super) fn no_leader(&self, lines: &[&Line], source: &Option<Node>) -> Verdict {
-        let source = self.host_if_named(source)?;
-        let lacks_election = |failover: &Failover| {
-            let (leader, step) = failover.witnesses[0];
-            let is_leading = |view: &crate::truth::View| view.attempt == Some((failover.epoch, true));
-            let states = self.truth.states(leader, step - 1);
-            let elected = states.take_while(|(_, state)| state.views(failover.name).any(is_leading)).last();
-            !self.files.covers(leader, elected.map_or(step, |(step, _)| step))
-        };
-        let unseen =
-            Vec::from_iter(self.failovers_at(lines).filter(|(_, failover)| lacks_election(failover)));
-        ensure!(!unseen.is_empty(), "the leader's log has the election");
-
-        let has_known =
-            |source| unseen.iter().any(|(_, one)| one.witnesses.iter().any(|(host, _)| *host == source));
-        ensure!(source.is_none_or(has_known), "the source has not known of this failover");
         Ok(())
     }
 

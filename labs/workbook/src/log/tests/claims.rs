@@ -78,28 +78,17 @@ fn a_connections_error_is_kept_and_leads_to_its_entry() {
 }
 
 #[test]
-fn only_a_replicas_own_connection_explains_its_full_syncs() {
-    let master = |flags: &str, closed: &str| {
-        let limit = format!(
-            "Client id=5 flags={flags} scheduled to be closed ASAP for overcoming of output buffer limits."
-        );
-        let lost = format!("Connection with replica {closed} lost.");
-        let round = |second| {
-            [
-                (second, "Replica h:1 asks for synchronization"),
-                (
-                    second,
-                    "Unable to partial resync with replica h:1 for lack of backlog (Replica request was: 9).",
-                ),
-                (second + 1, &limit),
-                (second + 1, &lost),
-            ]
-        };
-        account(&[("a", log('M', &[round(0), round(5), round(10)].concat()))])
-    };
-    assert_has(&master("S", "h:1"), &["h:1 needed 3 full syncs", "because a closes a connection"], &[]);
-    assert_has(&master("P", "h:1"), &["h:1 needed 3 full syncs"], &["because"]);
-    assert_has(&master("S", "h:2"), &["h:1 needed 3 full syncs"], &["because"]);
+fn a_loop_of_full_syncs_is_shown_with_the_warning_that_recurs_in_it() {
+    let round = [
+        "Replica h:1 asks for synchronization",
+        "Unable to partial resync with replica h:1 for lack of backlog (Replica request was: 9).",
+        "Client id=5 flags=S scheduled to be closed ASAP for overcoming of output buffer limits.",
+        "Connection with replica h:1 lost.",
+    ];
+    let lines: Vec<_> = [0, 5, 10].iter().flat_map(|second| round.map(|line| (*second, line))).collect();
+    let wanted =
+        ["h:1 needed 3 full syncs in 10.0 s", "output buffer limit (a replica's) (3 times", "#full-sync"];
+    assert_has(&account(&[("a", log('M', &lines))]), &wanted, &[]);
 }
 
 #[test]
@@ -148,9 +137,9 @@ fn time_zones_and_midnight_leave_one_incident() {
 }
 
 #[test]
-fn a_vote_before_its_request_shows_that_the_clocks_may_disagree() {
+fn a_steady_delay_shows_that_the_clocks_may_disagree() {
     let [old, (_, voter), new] = PARTITION;
-    let text = account(&[old, ("node-1", &shifted(voter, -700)), new]);
+    let text = account(&[old, ("node-1", &shifted(voter, -7000)), new]);
     assert_has(&text, &["The clocks may disagree", "node-4 replaced node-0"], &[]);
     assert_has(&account(&PARTITION), &[], &["clocks"]);
 }
@@ -160,4 +149,14 @@ fn a_clock_that_is_set_back_does_not_reverse_a_log() {
     let up = "-sdown master shop 10.0.0.1 6379";
     let text = account(&[("s1", log('X', &[(1, DOWN), (2, up), (3000, DOWN), (3001, up), (20, DOWN)]))]);
     assert_has(&text, &["is still flagged as down", "may have been set back in s1 (60 min)"], &[]);
+}
+
+#[test]
+fn the_author_of_a_promoted_replicas_stream_need_not_have_been_its_last_master() {
+    let first = log('M', &[(0, "Replication backlog created, my new replication IDs are 'ab'")]);
+    let promotion = [
+        (9, "Failover election won: I'm the new master."),
+        (9, "Setting secondary replication ID to ab, valid up to offset: 9. New replication ID is cd"),
+    ];
+    assert_has(&account(&[("a", first), ("b", log('S', &promotion))]), &["b became a master"], &["replaced"]);
 }

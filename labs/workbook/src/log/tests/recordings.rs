@@ -39,11 +39,10 @@ fn a_rolling_restart_is_one_incident() {
 /// `FAILOVER` moved the master from Redis 7.0 on host-a to Redis 8.8 on host-b. host-c, still on 7.0, then
 /// needed a full sync, and has been unable to load the snapshot since.
 #[test]
-fn a_replica_that_cannot_follow_the_new_master_comes_first() {
+fn a_replica_that_cannot_follow_the_new_master_is_in_the_title() {
     let wanted = [
-        "  The link to host-b/redis is down",
+        "host-b/redis replaced host-a/redis. The link to host-b/redis is down (",
         "The last error: Can't handle RDB format version 14.",
-        "host-b/redis replaced host-a/redis",
     ];
     assert_has(&account("rdb-version"), &wanted, &["output buffer", "two masters"]);
 }
@@ -61,7 +60,7 @@ fn nodes_that_swap_addresses_are_told_apart() {
 #[test]
 fn a_failover_does_not_hide_a_master_that_stays_down() {
     let wanted = [
-        "  127.0.1.11:31021 was flagged as down, and no failover is shown",
+        ". 127.0.1.11:31021 is still flagged as down (",
         "no replica is fit to be promoted (carts)",
         "Failover of orders in epoch 1: host-b/orders replaced",
     ];

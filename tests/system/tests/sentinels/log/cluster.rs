@@ -72,7 +72,7 @@ fn failed_election(kind: Kind) {
     cluster.servers[2..].iter().for_each(|server| server.wait_for_state("fail"));
 
     let (account, epoch) = (account(&cluster), replica.cluster_info("cluster_current_epoch"));
-    assert_eq!(account.title(), "Nodes stopped serving, and have not resumed");
+    assert_eq!(account.title(), "Nodes stopped serving");
     assert_eq!(account.subjects(&format!("asks for votes in epoch {epoch}")), ["node-3"]);
     assert_eq!(account.subjects(&format!("for node-3 in epoch {epoch}")), ["node-2"]);
     account.assert_says("The logged reason: node-3 gives up: the manual failover has timed out.");

@@ -21,12 +21,13 @@ impl Account {
         for (name, log) in logs {
             reader.read(&format!("{name}.log"), log.as_bytes()).expect("the log is in memory");
         }
-        let account = Account(reader.finish().report(Layout { rows: Some(usize::MAX), ..Layout::default() }));
+        let merged = reader.finish();
+        let all = Account(merged.report(Layout { all: true, ..Layout::default() }));
         // No log is missing, and all servers share one clock.
         for caveat in ["No log could be matched", "could not be read", "The clocks disagree"] {
-            account.assert_omits(caveat);
+            all.assert_omits(caveat);
         }
-        account
+        Account(merged.report(Layout { rows: Some(usize::MAX), ..Layout::default() }))
     }
 
     /// The first line, without its date.

@@ -1,0 +1,228 @@
+//! Follows the role of each process, and notes for each line what the earlier ones have shown. None of this
+//! depends on another log or on another clock.
+
+use std::collections::BTreeSet;
+
+use super::steps::{Context, LastRole, Life, MOMENT, RoleChange, Step, StepId};
+use crate::log::read::{Address, Cause, Cluster, Event, Id, Master, Peer, Replica, Role, Sentinel, Server};
+
+/// A command's own line follows the lines about its effects within this many lines.
+const LOOKAHEAD: usize = 20;
+
+/// What the lines of one process have shown about its role.
+#[derive(Default)]
+struct Replication {
+    master: Option<Peer>,
+    is_cut_off: bool,
+    is_stepping_down: bool,
+    /// Whether it has acted as a master. The role in a line does not show that, because a cluster replica
+    /// starts with `M`.
+    has_served: bool,
+    /// When it became ready. A node that is started as a replica connects at once.
+    ready_at: Option<i64>,
+    last_role: LastRole,
+}
+
+/// What they have shown about elections.
+#[derive(Default)]
+struct Elections {
+    epoch: Option<u64>,
+    /// The nodes that it flags as `FAIL`, and whether they include every failed master that has slots.
+    flagged: BTreeSet<Id>,
+    knows_all_flags: bool,
+    is_manual: bool,
+}
+
+/// Sets the context of each step of this life, and its last role.
+pub(crate) fn follow(life: &mut Life, steps: &mut [Step]) {
+    let mut replication = Replication::default();
+    // After a restart, a node may have loaded flags from its file.
+    let knows_all_flags = life.start.is_some() && life.previous.is_none();
+    let mut elections = Elections { knows_all_flags, ..Elections::default() };
+    for (position, &id) in life.steps.iter().enumerate() {
+        let step = &steps[id];
+        if let Some(failed) = elections.read(step.event()) {
+            let master = replication.master.get_or_insert(Peer { id: None, address: None });
+            master.id.get_or_insert(failed);
+        }
+
+        let mut context = Context {
+            master: replication.master.clone(),
+            is_cut_off: replication.is_cut_off,
+            is_stepping_down: replication.is_stepping_down,
+            epoch: elections.epoch,
+            change: None,
+        };
+        let later = life.steps[position + 1..].iter().take(LOOKAHEAD).map(|later| steps[*later].event());
+        context.change = replication.read(life, id, step, later);
+        if context.change.is_some() {
+            elections.is_manual = false;
+        }
+        steps[id].context = context;
+    }
+    life.last_role = replication.last_role;
+}
+
+impl Elections {
+    /// Returns the ID of the node's own master, if this line reveals it.
+    fn read(&mut self, event: &Event) -> Option<Id> {
+        match event {
+            Event::Sentinel(Sentinel::NewEpoch { epoch })
+            | Event::Cluster(Cluster::Election { epoch } | Cluster::ConfigEpoch { epoch }) => {
+                self.epoch = Some(*epoch);
+            }
+            Event::Cluster(Cluster::Failed { node, .. }) => self.flagged.extend(node.id.clone()),
+            Event::Cluster(Cluster::Cleared { node: Peer { id: Some(id), .. } }) => {
+                self.flagged.remove(id);
+            }
+            // The cluster was complete until now, so no earlier line has flagged a master with slots.
+            Event::Cluster(Cluster::Down) => self.knows_all_flags = true,
+            Event::Cluster(Cluster::Up) if !self.flagged.is_empty() => {
+                self.flagged.clear();
+                self.knows_all_flags = false;
+            }
+            Event::Cluster(Cluster::Manual { .. }) => self.is_manual = true,
+            // A replica plans an election only when its own master has failed. A manual one has no delay.
+            Event::Cluster(Cluster::Scheduled { delay: 1.., .. })
+                if self.knows_all_flags && self.flagged.len() == 1 && !self.is_manual =>
+            {
+                return self.flagged.first().cloned();
+            }
+            _ => {}
+        }
+        None
+    }
+}
+
+impl Replication {
+    /// Returns the change that this line reports. `later` has the next events of the same process.
+    fn read<'a>(
+        &mut self,
+        life: &Life,
+        id: StepId,
+        step: &Step,
+        later: impl Iterator<Item = &'a Event>,
+    ) -> Option<RoleChange> {
+        let has_master_role = step.entry.role == Role::Master;
+        match step.event() {
+            Event::Replica(Replica::Connecting { master }) => {
+                let was_alone = self.ready_at.take().is_some_and(|ready| step.time - ready > MOMENT);
+                self.has_served |= was_alone && !life.is_in_cluster && step.entry.role != Role::Unknown;
+                self.connect(master)
+            }
+            Event::Cluster(Cluster::Reconfigured { master } | Cluster::Migrating { master }) => {
+                self.has_served |= has_master_role;
+                self.turn_to(master.clone())
+            }
+            Event::Replica(Replica::OffersOwnHistory) => {
+                self.has_served |= self.master.is_none() && is_told_to_follow(later);
+                None
+            }
+
+            Event::Cluster(Cluster::Won) => self.promote(Cause::Election),
+            Event::Cluster(Cluster::Takeover) => self.promote(Cause::Takeover),
+            // The log may begin after the victory.
+            Event::Cluster(Cluster::ConfigEpoch { .. }) if !self.has_served => self.promote(Cause::Election),
+            Event::Replica(Replica::MasterMode { cause, .. }) if !self.has_served => self.promote(*cause),
+            // After a command, a later line names the client. After `CLUSTER RESET`, Redis logs nothing else.
+            // If the log begins here, the line before may have had the cause.
+            Event::Server(Server::NewHistory { earlier: Some(_), .. })
+                if !self.has_served && id != life.first() =>
+            {
+                let unlogged = if life.is_in_cluster { Cause::Reset } else { Cause::Unknown };
+                self.promote(logged_cause(later).unwrap_or(unlogged))
+            }
+            _ => {
+                self.read_link(step);
+                None
+            }
+        }
+    }
+
+    fn connect(&mut self, address: &Address) -> Option<RoleChange> {
+        self.last_role = LastRole::Replica;
+        match &mut self.master {
+            // The line before has named this master by its ID.
+            Some(Peer { address: unknown @ None, .. }) => *unknown = Some(address.clone()),
+            Some(Peer { address: Some(known), .. }) if known == address => {}
+            _ => return self.turn_to(Peer::at(address.clone())),
+        }
+        None
+    }
+
+    fn turn_to(&mut self, master: Peer) -> Option<RoleChange> {
+        let had_master = self.master.replace(master.clone()).is_some();
+        self.is_cut_off = false;
+        self.last_role = LastRole::Replica;
+        if self.has_served {
+            self.has_served = false;
+            self.is_stepping_down = true;
+            return Some(RoleChange::Demoted(master));
+        }
+        had_master.then_some(RoleChange::Redirected(master))
+    }
+
+    fn promote(&mut self, cause: Cause) -> Option<RoleChange> {
+        self.master = None;
+        self.is_cut_off = false;
+        self.has_served = true;
+        self.last_role = LastRole::Master;
+        Some(RoleChange::Promoted(cause))
+    }
+
+    /// Reads a line that changes no role, but may reveal it.
+    fn read_link(&mut self, step: &Step) {
+        let has_master_role = step.entry.role == Role::Master;
+        match step.event() {
+            Event::Server(Server::Ready { .. }) => {
+                self.ready_at = Some(step.time);
+                if has_master_role && self.last_role == LastRole::Unknown {
+                    self.last_role = LastRole::Master;
+                }
+            }
+            Event::Master(Master::Asked { .. } | Master::LinkLost { .. })
+            | Event::Cluster(Cluster::Vote { .. }) => {
+                self.has_served |= has_master_role && self.master.is_none();
+            }
+            Event::Replica(Replica::FullSyncDone | Replica::PartialSyncDone) => {
+                self.is_cut_off = false;
+                self.is_stepping_down = false;
+            }
+            // A replica that is promoted closes the link itself.
+            event => self.is_cut_off |= event.is_link_failure() && !has_master_role && !self.has_served,
+        }
+        if self.has_served {
+            self.last_role = LastRole::Master;
+        }
+    }
+}
+
+/// Whether a node offers its history because of `REPLICAOF`, and not because it has just started. Redis 5
+/// logs the command before its first attempt to connect, and Redis 6 after.
+fn is_told_to_follow<'a>(later: impl Iterator<Item = &'a Event>) -> bool {
+    let mut has_connected = false;
+    for event in later {
+        match event {
+            Event::Replica(Replica::Told { .. }) => return true,
+            Event::Replica(Replica::Connecting { .. }) if !has_connected => has_connected = true,
+            Event::Replica(Replica::Connecting { .. } | Replica::OffersOwnHistory)
+            | Event::Server(Server::Ready { .. }) => break,
+            _ => {}
+        }
+    }
+    false
+}
+
+/// The cause of a promotion, if the node logs it before it becomes a replica again.
+fn logged_cause<'a>(later: impl Iterator<Item = &'a Event>) -> Option<Cause> {
+    for event in later {
+        match event {
+            Event::Replica(Replica::MasterMode { cause, .. }) => return Some(*cause),
+            Event::Replica(Replica::Connecting { .. }) | Event::Cluster(Cluster::Reconfigured { .. }) => {
+                break;
+            }
+            _ => {}
+        }
+    }
+    None
+}

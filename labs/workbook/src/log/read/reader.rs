@@ -1,0 +1,192 @@
+//! Reads logs as streams, and keeps the lines that matter. Memory does not grow with the routine lines.
+
+use std::collections::BTreeMap;
+use std::io::{self, BufRead, Read};
+
+use super::entry::{Counts, Entry, File, Process};
+use super::event::Event;
+use super::line::{self, Line, Role};
+use super::repeats::Repeats;
+use super::timestamp::{self, Timestamp};
+use super::{line_prefixes, messages};
+
+/// The rest of a longer line is skipped. Redis logs at most 1 KB in a line, and a collector adds its fields.
+const MAX_LINE: u64 = 64 * 1024;
+
+/// The number of lines, and of their bytes, at which the older half is dropped.
+const MAX_ENTRIES: usize = 40_000;
+const MAX_BYTES: usize = 8 << 20;
+
+/// The name of the log with the reader's own actions. Its messages begin with `You: `.
+pub const YOU: &str = "you";
+
+/// Collects the lines of several logs for an [`Account`](crate::log::Account).
+#[derive(Debug, Default)]
+pub struct Reader {
+    pub(crate) files: Vec<File>,
+    pub(crate) processes: Vec<Process>,
+    pub(crate) entries: Vec<Entry>,
+    pub(crate) counts: Counts,
+    pub(crate) keeps_routine: bool,
+    indices: BTreeMap<Process, usize>,
+    repeats: Repeats,
+    bytes: usize,
+    /// The file that `tail` has last named.
+    heading: Option<String>,
+    /// Whether this file has a crash report, most of whose lines do not have the usual form.
+    has_crash_report: bool,
+}
+
+impl Reader {
+    /// A reader that also keeps routine lines, while they fit, so that they can be printed.
+    pub fn with_routine_lines() -> Reader {
+        Reader { keeps_routine: true, ..Reader::default() }
+    }
+
+    /// Reads one log. `path` names its node, unless the lines have names of their own.
+    ///
+    /// # Errors
+    /// If the input cannot be read. Text that is not a log is only counted.
+    pub fn read(&mut self, path: &str, mut input: impl BufRead) -> io::Result<()> {
+        self.files.push(File { path: line::printable(path), has_notices: false });
+        self.has_crash_report = false;
+        self.heading = None;
+        self.repeats = Repeats::default();
+        let mut bytes = Vec::new();
+        while input.by_ref().take(MAX_LINE).read_until(b'\n', &mut bytes)? > 0 {
+            if bytes.pop_if(|last| *last == b'\n').is_none() {
+                input.skip_until(b'\n')?;
+            }
+            match str::from_utf8(&bytes) {
+                Ok(text) if self.skips(text) => self.counts.read += 1,
+                _ => self.add(&String::from_utf8_lossy(&bytes)),
+            }
+            bytes.clear();
+        }
+        Ok(())
+    }
+
+    /// The fast path for nearly all lines of a large log: those that are routine.
+    fn skips(&mut self, text: &str) -> bool {
+        let plain = || line::parse(text).map(|line| (line.message, line.is_warning));
+        let Some((message, is_warning)) = line_prefixes::valkey_message(text).or_else(plain) else {
+            return false;
+        };
+        self.note_level(is_warning);
+        !self.keeps_routine && is_routine(message, is_warning)
+    }
+
+    fn note_level(&mut self, is_warning: bool) {
+        if let Some(file) = self.files.last_mut() {
+            file.has_notices |= !is_warning;
+        }
+    }
+
+    fn add(&mut self, text: &str) {
+        let text = line::printable(text);
+        let text = line_prefixes::unwrap_json(&text).map_or(text, |inner| line::printable(&inner));
+        let line = line::parse(&text);
+        match line.and_then(|line| Some((line, Timestamp::parse(line.timestamp)?))) {
+            Some((line, timestamp)) => {
+                self.counts.read += 1;
+                self.note_level(line.is_warning);
+                self.keep(&text, &line, timestamp);
+            }
+            None if line::is_from_signal_handler(&text) => self.counts.read += 1,
+            None if text.contains(" BUG REPORT START") => self.has_crash_report = true,
+            // Compose also puts its prefix before an empty line.
+            None if text.is_empty() || text.ends_with('|') => {}
+            None => match line_prefixes::tail_heading(&text) {
+                Some(name) => {
+                    self.heading = Some(name.to_owned());
+                    self.repeats = Repeats::default();
+                }
+                None if self.has_crash_report => {}
+                None => self.counts.unreadable += 1,
+            },
+        }
+    }
+
+    fn keep(&mut self, text: &str, line: &Line<'_>, timestamp: Timestamp) {
+        let event = messages::recognise(messages::bare(line.message), line.is_warning);
+        // A child repeats some of its parent's messages, but only the child knows why it has failed.
+        let event = event.filter(|_| line.role != Role::Child || line.is_warning);
+        if event.is_none() && !self.keeps_routine {
+            return;
+        }
+        let (process, event) = (self.process_of(line), event.unwrap_or(Event::Routine));
+        let own = text[line.prefix.len()..].trim_end_matches('"');
+        let message_start = own.len().saturating_sub(line.message.trim_end_matches('"').len());
+        let entry = Entry {
+            process,
+            timestamp,
+            role: line.role,
+            event,
+            text: own.into(),
+            message_start,
+            count: 1,
+            span: 0,
+        };
+        if self.keeps_routine || !self.repeats.count(&entry, &mut self.entries) {
+            self.bytes += entry.text.len();
+            self.entries.push(entry);
+        }
+        if self.entries.len() >= MAX_ENTRIES || self.bytes >= MAX_BYTES {
+            self.make_room();
+        }
+    }
+
+    fn process_of(&mut self, line: &Line<'_>) -> usize {
+        let process = Process {
+            file: self.files.len() - 1,
+            label: self.heading.as_deref().or_else(|| line_prefixes::label(line)).map(str::to_owned),
+            is_sentinel: line.role == Role::Sentinel,
+            pid: if line.role == Role::Child { String::new() } else { line.pid.to_owned() },
+        };
+        self.index_of(process)
+    }
+
+    fn index_of(&mut self, process: Process) -> usize {
+        *self.indices.entry(process).or_insert_with_key(|process| {
+            self.processes.push(process.clone());
+            self.processes.len() - 1
+        })
+    }
+
+    /// Drops the routine lines, or if there are none, the older half of the others. If most lines are
+    /// warnings, it drops only those, because they must not displace a failover.
+    fn make_room(&mut self) {
+        if std::mem::take(&mut self.keeps_routine) {
+            self.entries.retain(|entry| entry.event != Event::Routine);
+        } else {
+            let is_warning = |entry: &Entry| entry.event == Event::Warning;
+            let warnings = self.entries.iter().filter(|entry| is_warning(entry)).count();
+            let is_flood = warnings > self.entries.len() / 2;
+            let times =
+                timestamp::wall_times(&Vec::from_iter(self.entries.iter().map(|entry| entry.timestamp)));
+
+            let mut order: Vec<_> = times.iter().copied().zip(0..).collect();
+            order.retain(|(_, index): &(i64, usize)| !is_flood || is_warning(&self.entries[*index]));
+            let half = order.len() / 2;
+            let middle = *order.select_nth_unstable(half).1;
+            let mut keys = times.into_iter().zip(0..);
+            self.entries.retain(|entry| keys.next() >= Some(middle) || (is_flood && !is_warning(entry)));
+            self.counts.dropped += half as u64;
+        }
+        self.bytes = self.entries.iter().map(|entry| entry.text.len()).sum();
+        self.repeats = Repeats::default();
+        // Forget the processes of the dropped lines, because a crash loop has many.
+        let processes = std::mem::take(&mut self.processes);
+        self.indices.clear();
+        for index in 0..self.entries.len() {
+            self.entries[index].process = self.index_of(processes[self.entries[index].process].clone());
+        }
+    }
+}
+
+/// Whether a raw message needs no closer look. Colours or JSON's escapes could hide another one in it.
+fn is_routine(message: &str, is_warning: bool) -> bool {
+    let bytes = message.as_bytes();
+    let is_escaped = bytes.contains(&b'\\') && (message.starts_with('\\') || message.contains("\\u"));
+    !is_escaped && !bytes.contains(&0x1b) && messages::recognise(message, is_warning).is_none()
+}
