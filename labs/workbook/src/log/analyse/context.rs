@@ -1,7 +1,7 @@
 //! Follows the role of each process, and notes for each line what the earlier ones have shown. None of this
 //! depends on another log or on another clock.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::steps::{Context, LastRole, Life, MOMENT, RoleChange, Step, StepId};
 use crate::log::read::{Address, Cause, Cluster, Event, Id, Master, Peer, Replica, Role, Sentinel, Server};
@@ -20,6 +20,8 @@ struct Replication {
     has_served: bool,
     /// When it became ready. A node that is started as a replica connects at once.
     ready_at: Option<i64>,
+    /// The last role of the process before it, and its own.
+    previous_role: LastRole,
     last_role: LastRole,
 }
 
@@ -33,9 +35,17 @@ struct Elections {
     is_manual: bool,
 }
 
-/// Sets the context of each step of this life, and its last role.
-pub(crate) fn follow(life: &mut Life, steps: &mut [Step]) {
-    let mut replication = Replication::default();
+/// Sets the context of each step, and the last role of each life.
+pub(crate) fn follow_all(lives: &mut [Life], steps: &mut [Step]) {
+    let mut roles = BTreeMap::new();
+    for life in lives {
+        life.last_role = follow(life, roles.remove(&life.log).unwrap_or_default(), steps);
+        roles.insert(life.log, life.last_role);
+    }
+}
+
+fn follow(life: &Life, previous_role: LastRole, steps: &mut [Step]) -> LastRole {
+    let mut replication = Replication { previous_role, ..Replication::default() };
     // After a restart, a node may have loaded flags from its file.
     let knows_all_flags = life.start.is_some() && life.previous.is_none();
     let mut elections = Elections { knows_all_flags, ..Elections::default() };
@@ -60,7 +70,7 @@ pub(crate) fn follow(life: &mut Life, steps: &mut [Step]) {
         }
         steps[id].context = context;
     }
-    life.last_role = replication.last_role;
+    replication.last_role
 }
 
 impl Elections {
@@ -111,7 +121,9 @@ impl Replication {
                 self.connect(master)
             }
             Event::Cluster(Cluster::Reconfigured { master } | Cluster::Migrating { master }) => {
-                self.has_served |= has_master_role;
+                let is_starting = self.ready_at.is_some_and(|ready| step.time - ready <= MOMENT);
+                self.has_served |=
+                    has_master_role && (!is_starting || self.previous_role == LastRole::Master);
                 self.turn_to(master.clone())
             }
             Event::Replica(Replica::OffersOwnHistory) => {

@@ -226,11 +226,12 @@ impl Reports {
     fn merge(self, steps: &[Step]) -> Vec<Failover> {
         let Reports { confirmed: mut failovers, mut heard } = self;
 
-        // A failover keeps the epoch and the old master of its first report, so those with an epoch come
-        // first. If a sentinel has several reports for one confirmed failover, the nearest one gets it.
+        // If a sentinel has several reports for one confirmed failover, the one with its epoch gets it, or else
+        // the nearest one.
         heard.sort_by_cached_key(|report| {
-            let neighbours = &failovers[around(&failovers, 1, |known| known.step < report.step)];
-            (report.epoch.is_none(), neighbours.iter().map(|known| known.distance(report, steps)).min())
+            let neighbours = &failovers[around(&failovers, MAX_PROMOTIONS, |known| known.step < report.step)];
+            let is_same_epoch = |known: &Failover| known.epoch.is_some() && known.epoch == report.epoch;
+            neighbours.iter().map(|known| (!is_same_epoch(known), known.distance(report, steps))).min()
         });
 
         // Prompt reports choose first, or a sentinel's late report could take the failover of its next one.
@@ -243,6 +244,8 @@ impl Reports {
         }
 
         // The others come from a sentinel that was cut off, or they are about a leader whose log is missing.
+        // A failover keeps the epoch and the old master of its first report, so those with an epoch come first.
+        unmatched.sort_by_key(|report| report.epoch.is_none());
         for report in unmatched {
             match find_same(&mut failovers, &report, steps) {
                 Some(known) => known.absorb(steps, report),

@@ -31,6 +31,5 @@ pub(crate) use outages::{End, Outage, Subject};
 pub(crate) use psync::Origin;
 pub use steps::{LastRole, LogId, StepId};
 pub(crate) use steps::{LifeId, MOMENT, RoleChange, Step};
-
 pub(crate) use syncs::Sync;
 pub(crate) use timeline::{Timeline, timeline};

@@ -126,7 +126,6 @@ impl Observer {
                     quorum: None,
                     attempt: None,
                     obstacles: Vec::new(),
-
                     end: End::Open,
                 });
                 &mut self.outages[outage]
@@ -168,7 +167,6 @@ impl Observer {
                 outage.flag.get_or_insert(id);
             }
             Sentinel::Attempt(master) => self.outage(subject(master), id, step).attempt = Some(id),
-
             Sentinel::Aborted { master, .. } => self.outage(subject(master), id, step).obstacles.push(id),
             _ => {}
         }

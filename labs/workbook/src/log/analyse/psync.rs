@@ -43,7 +43,6 @@ pub(crate) struct Response {
     pub(crate) answered: Option<StepId>,
     /// The replication ID with which it replies, if its log shows that.
     pub(crate) history: Option<ReplId>,
-
     pub(crate) done: Option<StepId>,
     pub(crate) origin: Origin,
     /// Whether this process has not yet served that replica.

@@ -81,13 +81,15 @@ impl<'a> Input<'a> {
         let mut directions = vec![0; self.files.len()];
         for (index, (entry, time)) in self.entries.iter().zip(times).enumerate() {
             let before = lines[entry.process].last().map_or(time, |(_, before)| *before);
-            directions[self.processes[entry.process].file] += (time - before).signum();
+            // One small step back is not enough, because threads and corrected clocks cause those too.
+            let weight = if (time - before).abs() < JITTER { 1 } else { 2 };
+            directions[self.processes[entry.process].file] += weight * (time - before).signum();
             lines[entry.process].push((index, time));
         }
 
         let mut pieces = Vec::new();
         for (process, mut lines) in self.processes.iter().zip(lines) {
-            if directions[process.file] < 0 {
+            if directions[process.file] <= -2 {
                 lines.reverse();
             }
             pieces.extend(lines.chunk_by(|(_, one), (_, next)| *next >= one - JITTER).map(<[_]>::to_vec));

@@ -48,9 +48,7 @@ pub(crate) fn timeline(reader: Reader) -> Timeline {
     let routine = order::take_routine(&mut steps);
 
     let mut lives = lives::find(&mut steps);
-    for life in &mut lives {
-        context::follow(life, &mut steps);
-    }
+    context::follow_all(&mut lives, &mut steps);
     let requests = requests::collect(&steps, &lives);
     let responses = responses::collect(&steps, &lives, &requests);
 

@@ -47,7 +47,6 @@ pub(crate) fn incidents(timeline: &Timeline) -> Vec<Incident> {
         scope.demotions();
         scope.repeated_syncs();
         scope.broken_links();
-
         scope.unmatched();
         let downtimes = scope.downtimes();
         incidents.push(Incident { steps, conclusions: scope.conclusions, downtimes });

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use super::finding::{Conclusion, Finding};
-use crate::log::analyse::{Failover, LifeId, LogId, Node, Outage, Step, StepId, Sync, Timeline};
+use crate::log::analyse::{Failover, LifeId, LogId, Node, Outage, RoleChange, Step, StepId, Sync, Timeline};
 use crate::log::read::{Cluster, Event, Replica, Role, Server};
 
 /// How many other failovers or syncs are searched for one conclusion, and how many steps. These limits keep
@@ -69,7 +69,7 @@ impl<'t> Index<'t> {
             }
         }
         for (id, step) in StepId::all(&timeline.steps) {
-            index.endings.entry(step.log).or_default().read(id, step);
+            index.endings.entry(step.log).or_default().read(timeline, id, step);
             index.last_seen.insert(timeline.author(id), id);
             index.last_seen.extend(timeline.seen_again(id).map(|node| (node, id)));
         }
@@ -86,7 +86,15 @@ impl<'t> Index<'t> {
 }
 
 impl Ending {
-    fn read(&mut self, id: StepId, step: &Step) {
+    fn read(&mut self, timeline: &Timeline, id: StepId, step: &Step) {
+        // A cluster replica also turns to a new address of the master that it already has.
+        let has_new_master = match &step.context.change {
+            Some(RoleChange::Redirected(to)) => {
+                timeline.identities.of_peer(to, step) != timeline.master_at(id)
+            }
+            change => change.is_some(),
+        };
+
         self.life = step.life;
         if step.is_promotion() {
             self.promotion = Some(id);
@@ -99,7 +107,7 @@ impl Ending {
             }
             Event::Replica(Replica::FullSync { .. } | Replica::FullSyncDone | Replica::PartialSyncDone)
             | Event::Server(Server::Start | Server::Shutdown) => self.link_failures.clear(),
-            _ if step.context.change.is_some() => self.link_failures.clear(),
+            _ if has_new_master => self.link_failures.clear(),
             _ => {}
         }
     }

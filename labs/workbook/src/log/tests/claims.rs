@@ -160,3 +160,67 @@ fn the_author_of_a_promoted_replicas_stream_need_not_have_been_its_last_master()
     ];
     assert_has(&account(&[("a", first), ("b", log('S', &promotion))]), &["b became a master"], &["replaced"]);
 }
+
+#[test]
+fn one_step_back_in_time_does_not_reverse_an_excerpt() {
+    let failure = log('S', &[(2, "Error condition on socket for SYNC: Connection refused")]);
+    let promotion = log('M', &[(1, "MASTER MODE enabled (user request from 'id=2')")]);
+    assert_has(&account(&[("a", failure + &promotion)]), &["a became a master"], &["not recovered"]);
+}
+
+#[test]
+fn a_cluster_replica_that_restarts_with_a_masters_role_is_not_demoted() {
+    let redirection =
+        format!("Configuration change detected. Reconfiguring myself as a replica of {}", "b".repeat(40));
+    let restart =
+        log('M', &[(9, "Server initialized"), (9, "Ready to accept connections"), (9, &redirection)]);
+    let after = |role, line| account(&[("a", log(role, &[(0, line)]) + &restart)]);
+    assert_has(&after('S', "Connecting to MASTER 10.0.0.1:6379"), &["starts"], &["demoted"]);
+    assert_has(&after('M', "Replica 10.0.0.2:6379 asks for synchronization"), &["demoted"], &[]);
+    assert_has(&account(&[("a", &restart)]), &["starts"], &["demoted"]);
+}
+
+#[test]
+fn a_switch_belongs_to_the_nearest_promotion_of_that_node() {
+    let follower = [
+        (1, "+new-epoch 1"),
+        (2, "+switch-master shop 10.0.0.1 6379 10.0.0.3 6379"),
+        (3, "+new-epoch 4"),
+        (4, "+switch-master shop 10.0.0.3 6379 10.0.0.2 6379"),
+        (9, "+switch-master shop 10.0.0.2 6379 10.0.0.3 6379"),
+    ];
+    let leader = [(9, "+promoted-slave slave 10.0.0.3:6379 10.0.0.3 6379 @ shop 10.0.0.2 6379")];
+    let text = account(&[("s1", log('X', &follower)), ("s2", log('X', &leader))]);
+    assert_has(&text, &["epoch 1: 10.0.0.3:6379 replaced 10.0.0.1:6379"], &[]);
+    assert_eq!(text.matches("10.0.0.3:6379 replaced 10.0.0.2:6379").count(), 1, "{text}");
+}
+
+#[test]
+fn a_replaced_master_may_have_come_back_at_another_address() {
+    let switch = log('X', &[(1, DOWN), (3, "+switch-master shop 10.0.0.1 6379 10.0.0.2 6379")]);
+    let with_first_line = |first| {
+        let lines = [
+            (0, first),
+            (9, "REPLICAOF 10.0.0.2:6379 enabled (user request from 'id=1 laddr=10.1.0.1:6379 name=')"),
+            (9, "Connecting to MASTER 10.0.0.2:6379"),
+            (9, "Trying a partial resynchronization (request ab:500)."),
+            (9, "Successful partial resynchronization with master."),
+        ];
+        account(&[("s1", &switch), ("a", &log('S', &lines))])
+    };
+    assert_has(&with_first_line("Server initialized"), &[], &["has not come back"]);
+    assert_has(&with_first_line("Connecting to MASTER 10.0.0.1:6379"), &["has not come back"], &[]);
+}
+
+#[test]
+fn a_link_stays_down_when_its_master_gets_another_address() {
+    let moved = |host| format!("Address updated for node {}, now {host}:6379", "b".repeat(40));
+    let lines = [
+        (0, &*moved("10.0.0.1")),
+        (0, "Connecting to MASTER 10.0.0.1:6379"),
+        (1, "Error condition on socket for SYNC: Connection refused"),
+        (2, &moved("10.1.0.1")),
+        (2, "Connecting to MASTER 10.1.0.1:6379"),
+    ];
+    assert_has(&account(&[("a", log('S', &lines))]), &["The link from a to bbbbbbbb has not recovered"], &[]);
+}

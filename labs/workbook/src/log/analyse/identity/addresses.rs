@@ -74,7 +74,6 @@ impl Addresses {
             }
             let end = if life.exit.is_some() { last_line + 1 } else { i64::MAX };
             logs[life.log.0].push(LifeId(spans.len()));
-
             spans.push(Span { log: life.log, start, last_line, end, ..Span::default() });
         }
         for step in steps {
@@ -173,9 +172,13 @@ impl Addresses {
         matches!(owner, Owner::Log(log) if self.span_at(*log, time).is_some_and(|span| span.is_elsewhere(address)))
     }
 
-    /// Whether one of this log's latest processes may have had this address.
+    /// Whether one of this log's latest processes may have had this address, or one before the log begins.
     pub(crate) fn may_have(&self, log: LogId, address: &Address) -> bool {
         let mut spans = self.logs[log.0].iter().rev().take(MAX_CLAIMS).map(|span| &self.spans[span.0]);
+        // A node can restart on another host, but it is not its own master.
+        let may_have_moved = |span: &Span| !address.is_loopback() && !span.masters.contains(address);
+        let first = self.logs[log.0].first().map(|life| &self.spans[life.0]);
         spans.any(|span| !span.is_elsewhere(address))
+            || first.is_some_and(|span| span.start.is_some() && may_have_moved(span))
     }
 }
