@@ -110,6 +110,7 @@ impl Case<'_> {
                     .take_while(|(_, it)| it.process == state.process && it.master == state.master);
                 state.master == Some(master)
                     && !state.is_online
+                    && !state.is_syncing
                     && before.into_iter().any(|(_, it)| it.is_online)
             };
             return self.running().any(has_noticed).then(|| {

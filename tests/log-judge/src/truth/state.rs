@@ -18,6 +18,8 @@ pub(crate) struct State {
     /// The host to which it connects as a replica, and whether it follows that host's stream.
     pub(crate) master: Option<HostId>,
     pub(crate) is_online: bool,
+    /// Whether it is receiving or loading that host's snapshot.
+    pub(crate) is_syncing: bool,
     /// The greatest epoch that it knows.
     pub(crate) epoch: u64,
 
@@ -73,6 +75,7 @@ impl State {
             is_master: (!is_starting).then_some(is_master),
             master,
             is_online: node.link_state() == Some(LinkState::Online),
+            is_syncing: matches!(node.link_state(), Some(LinkState::Transfer | LinkState::Loading)),
             ..State::default()
         };
         if let Some(view) = node.cluster_view() {
