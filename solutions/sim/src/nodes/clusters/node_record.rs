@@ -70,6 +70,7 @@ pub(super) struct NodeRecord {
 struct Outage {
     master: NodeId,
     since: Millis,
+    until: Millis,
     /// The replica's worst rank during the failure.
     rank: usize,
 }
@@ -155,7 +156,7 @@ impl NodeRecord {
         self.orphaned = failed.map(|(_, since)| since);
         let Some((master, since)) = failed else { return };
         if self.outages.last().is_none_or(|outage| (outage.master, outage.since) != (master, since)) {
-            self.outages.push(Outage { master, since, rank: 0 });
+            self.outages.push(Outage { master, since, until: now, rank: 0 });
         }
         let Some(node) = world.get::<NodeHost>(self.host) else { return };
         let mine = node.node().replication_offset();
@@ -166,6 +167,7 @@ impl NodeRecord {
         self.ranks.push((now, rank));
         if let Some(outage) = self.outages.last_mut() {
             outage.rank = outage.rank.max(rank);
+            outage.until = now;
         }
     }
 
@@ -200,10 +202,10 @@ impl NodeRecord {
     /// Records each epoch up to `epoch` as a possible candidacy. One event can make a node start an election
     /// and then receive a greater epoch.
     ///
-    /// The election delay is drawn when the master fails. It is not drawn again if the master recovers and
-    /// fails during the same attempt, which lasts two node timeouts (at least 2 s) after the delay. (In
-    /// Redis, `clusterHandleSlaveFailover` draws again only after `auth_retry_time`.) So the record uses the
-    /// earliest failure that could have set the delay, and the rank at that time.
+    /// The election delay is drawn when the master fails, and for each retry. It is not drawn again if the
+    /// master recovers and fails during the same attempt, which lasts two node timeouts (at least 2 s) after
+    /// the delay. (In Redis, `clusterHandleSlaveFailover` draws again only after `auth_retry_time`.) So the
+    /// record uses the earliest failure that could have set the delay, and the rank at that time.
     pub(super) fn note_candidacy(&mut self, epoch: Epoch, now: Millis, timeout: Millis) {
         let rank = self.ranks.iter().map(|(_, rank)| *rank).min().unwrap_or(0);
         let attempt = (timeout.0 * 2).max(2000);
@@ -211,7 +213,7 @@ impl NodeRecord {
             let of = self.outages.last().map(|outage| outage.master);
             let delay = |outage: &Outage| 1000 * (outage.rank.max(rank) as u64 + 1);
             let may_count = |outage: &&Outage| {
-                Some(outage.master) == of && now.since(outage.since) <= Millis(delay(outage) + attempt)
+                Some(outage.master) == of && now.since(outage.until) <= Millis(delay(outage) + attempt)
             };
             self.outages.iter().find(may_count).map_or(since, |outage| outage.since)
         });
