@@ -146,7 +146,7 @@ fn an_aof_with_an_incomplete_end_is_truncated_or_refused_as_in_redis() {
                     assert_eq!(std::fs::read(&path).expect("the file"), bytes, "{kind:?}: left as it is");
                 }
 
-                // Our lines are Redis's, except that we add the file's path, and where to get the repair tool.
+                // Our lines are Redis's, but they add the file's path and where to get the repair tool.
                 let log = server.log().split_off(from);
                 let ending = format!(" (file {})\n", path.display());
                 assert_eq!(log.matches(&ending).count(), usize::from(kind == Kind::Ours), "{log}");
