@@ -141,15 +141,12 @@ impl<'a> Case<'a> {
     ) -> Verdict {
         self.any_sync(lines, (Some(self.host(replica)?), self.host_if_named(master)?), |sync, answer| {
             ensure!(answer.is_full && self.is_done(lines, sync), "it has not replaced its data");
-            let Emptiness::Start { age, keys } = evidence else {
+            let Emptiness::Start { keys } = evidence else {
                 ensure!(answer.keys == 0, "the master had {} keys", answer.keys);
                 return Ok(());
             };
 
-            let Origin::Nothing(start) = answer.origin else { return Err("the master had data".into()) };
-            let actual = answer.clock.0 as i64 - start.0 as i64;
-            let has_jumped = self.truth.hosts[&sync.master].jump.is_some();
-            ensure!(has_jumped || age.abs_diff(actual) <= TOLERANCE, "it had started {actual} ms earlier");
+            ensure!(answer.origin == Origin::Nothing, "the master had data");
             // Writes go on while the snapshot is made and sent.
             let loaded = sync.done.map_or(usize::MAX, |(_, keys)| keys);
             let is_possible = |keys| (answer.keys..=loaded).contains(&(keys as usize));

@@ -47,8 +47,8 @@ pub(crate) struct Answer {
 /// Where a process has its data from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Origin {
-    /// It has started without keys, at this time by its clock.
-    Nothing(Millis),
+    /// It has started without keys.
+    Nothing,
     Files,
     Master,
 }
@@ -66,7 +66,6 @@ pub(super) struct Streams {
 
 struct Process {
     number: u32,
-    started: Millis,
     origin: Option<Origin>,
     history: History,
     /// How many of its `PSYNC` messages have been read, and how many requests it has answered in each way.
@@ -85,7 +84,6 @@ impl Truth {
         let known = self.streams.processes.remove(&id).filter(|process| process.number == number);
         let mut process = known.unwrap_or_else(|| Process {
             number,
-            started: world.clock(id),
             origin: None,
             history: node.history(),
             messages: 0,
@@ -95,7 +93,7 @@ impl Truth {
         });
         if process.origin.is_none() && !node.is_loading() {
             let is_empty = node.keyspace().is_empty();
-            process.origin = Some(if is_empty { Origin::Nothing(process.started) } else { Origin::Files });
+            process.origin = Some(if is_empty { Origin::Nothing } else { Origin::Files });
         }
 
         // A master decides at once, but may send `+FULLRESYNC` much later.

@@ -226,8 +226,8 @@ impl Reports {
     fn merge(self, steps: &[Step]) -> Vec<Failover> {
         let Reports { confirmed: mut failovers, mut heard } = self;
 
-        // If a sentinel has several reports for one confirmed failover, the one with its epoch gets it, or else
-        // the nearest one.
+        // If a sentinel has several reports for one confirmed failover, the one with its epoch gets it, or
+        // else the nearest one.
         heard.sort_by_cached_key(|report| {
             let neighbours = &failovers[around(&failovers, MAX_PROMOTIONS, |known| known.step < report.step)];
             let is_same_epoch = |known: &Failover| known.epoch.is_some() && known.epoch == report.epoch;
@@ -244,7 +244,8 @@ impl Reports {
         }
 
         // The others come from a sentinel that was cut off, or they are about a leader whose log is missing.
-        // A failover keeps the epoch and the old master of its first report, so those with an epoch come first.
+        // A failover keeps the epoch and the old master of its first report, so those with an epoch come
+        // first.
         unmatched.sort_by_key(|report| report.epoch.is_none());
         for report in unmatched {
             match find_same(&mut failovers, &report, steps) {

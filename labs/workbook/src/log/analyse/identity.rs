@@ -88,6 +88,8 @@ impl Identities {
         indirect.extend(evidence::candidates(lines));
         indirect.extend(identities.ids_by_address(lines, &introductions));
         indirect.retain(|(id, log)| !identities.ids.contains_key(id) && !identities.identified.contains(log));
+        let flagged = evidence::flagged(lines);
+        indirect.retain(|pair| !flagged.contains(pair));
         let mut ids_of = BTreeMap::<_, BTreeSet<_>>::new();
         for &(id, log) in &indirect {
             ids_of.entry(log).or_default().insert(id);

@@ -62,7 +62,6 @@ impl Scope<'_> {
 
     /// What shows that a replica with a history of its own has copied an empty master.
     fn emptiness(&self, sync: &Sync) -> Option<Emptiness> {
-        let steps = &self.timeline.steps;
         let had_history = match (&sync.request, &sync.response) {
             // A new node offers an empty history, but so does a replica that has only a snapshot.
             (Some(request), _) => {
@@ -83,7 +82,7 @@ impl Scope<'_> {
             && let Origin::Nothing(start) = response.origin
             && (start >= self.range.start || keys == Some(0))
         {
-            return Some(Emptiness::Start { age: steps[response.step].time - steps[start].time, keys });
+            return Some(Emptiness::Start { keys });
         }
         // If a promoted replica has no keys, then so had its master, as far as it knew.
         let is_promoted =
@@ -106,10 +105,12 @@ impl Scope<'_> {
         (request.past.is_demoted && had_data) || (request.past.is_after_start && request.past.was_master)
     }
 
-    /// Whether the new master's own log has this sync before its promotion, whatever the clocks say.
+    /// Whether the new master's own log has this sync before its promotion, whatever the clocks say. A
+    /// promotion that comes after the sentinels' report may be another one.
     fn is_before_promotion(&self, sync: &Sync, failover: &Failover) -> bool {
         let steps = &self.timeline.steps;
-        let served = sync.response.as_ref().map(|response| response.step).zip(failover.promotion);
+        let promotion = failover.promotion.filter(|promotion| *promotion == failover.step);
+        let served = sync.response.as_ref().map(|response| response.step).zip(promotion);
         served.is_some_and(|(served, promotion)| {
             steps[served].log == steps[promotion].log && served < promotion
         })

@@ -102,8 +102,8 @@ pub enum Cost {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[expect(missing_docs, reason = "each variant's sentence names its fields")]
 pub enum Emptiness {
-    /// It had started without data `age` milliseconds earlier, and its snapshot had this many `keys`.
-    Start { age: i64, keys: Option<u64> },
+    /// It had started without data, and its snapshot had this many `keys`.
+    Start { keys: Option<u64> },
     /// Its snapshot had no keys.
     NoKeys,
     /// Its snapshot had only this many bytes.

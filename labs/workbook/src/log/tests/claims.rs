@@ -224,3 +224,18 @@ fn a_link_stays_down_when_its_master_gets_another_address() {
     ];
     assert_has(&account(&[("a", log('S', &lines))]), &["The link from a to bbbbbbbb has not recovered"], &[]);
 }
+
+#[test]
+fn a_log_is_not_that_of_a_node_which_it_flags() {
+    let flag = format!("Marking node {} as failing (quorum reached).", "b".repeat(40));
+    let replica = [
+        (1, flag.as_str()),
+        (1, "Cluster state changed: fail"),
+        (1, "Start of election delayed for 700 milliseconds (rank #0, offset 9)."),
+        (2, "Connecting to MASTER 127.0.0.1:7001"),
+        (2, "Trying a partial resynchronization (request ab:500)."),
+    ];
+    let other = [(0, "Running mode=cluster, port=7001."), (1, flag.as_str())];
+    let text = account(&[("a", log('S', &replica)), ("other", log('M', &other))]);
+    assert_has(&text, &["as FAIL"], &["other as FAIL"]);
+}

@@ -138,11 +138,9 @@ fn rejoined(node: &Node, master: &str, cost: Cost) -> String {
 
 fn emptiness(master: &str, evidence: Emptiness) -> String {
     match evidence {
-        Emptiness::Start { age, keys: None | Some(0) } => {
-            format!("{master}, which had started without data {} earlier", duration(age))
-        }
-        Emptiness::Start { age, keys: Some(keys) } => {
-            format!("{master} ({keys} keys), which had started without data {} earlier", duration(age))
+        Emptiness::Start { keys: None | Some(0) } => format!("{master}, which had started without data"),
+        Emptiness::Start { keys: Some(keys) } => {
+            format!("{master} ({keys} keys), which had started without data")
         }
         Emptiness::NoKeys => format!("{master}, which had no keys"),
         Emptiness::Size(bytes) => format!("a snapshot of only {bytes} bytes from {master}"),

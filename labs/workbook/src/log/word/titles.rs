@@ -77,7 +77,7 @@ pub(crate) fn of(timeline: &Timeline, finding: &Finding) -> Option<(Rank, String
         }
         EmptyMaster { replica, evidence, .. } => {
             let source = match evidence {
-                Emptiness::Start { keys: Some(1..), .. } => "a master that had started empty",
+                Emptiness::Start { keys: Some(1..) } => "a master that had started empty",
                 Emptiness::Size(_) => "a nearly empty master",
                 _ => "an empty master",
             };

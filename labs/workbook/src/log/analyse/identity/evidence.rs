@@ -33,6 +33,17 @@ pub(crate) fn own_ids(Lines { steps, .. }: Lines<'_>) -> Vec<(&Id, LogId)> {
     ids
 }
 
+/// The IDs that each log flags as `FAIL`, or clears. None of them is its own.
+pub(crate) fn flagged(Lines { steps, .. }: Lines<'_>) -> BTreeSet<(&Id, LogId)> {
+    let mut found = BTreeSet::new();
+    for step in steps {
+        if let Event::Cluster(Cluster::Failed { node, .. } | Cluster::Cleared { node }) = step.event() {
+            found.extend(node.id.as_ref().map(|id| (id, step.log)));
+        }
+    }
+    found
+}
+
 /// The logs in which a node loses its configuration before any line has shown its ID.
 pub(crate) fn renamed(Lines { steps, lives, .. }: Lines<'_>) -> BTreeSet<LogId> {
     let mut first_ids = BTreeMap::new();
