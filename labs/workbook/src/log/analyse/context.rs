@@ -1,13 +1,16 @@
 //! Follows the role of each process, and notes for each line what the earlier ones have shown. None of this
 //! depends on another log or on another clock.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use super::steps::{Context, LastRole, Life, MOMENT, RoleChange, Step, StepId};
 use crate::log::read::{Address, Cause, Cluster, Event, Id, Master, Peer, Replica, Role, Sentinel, Server};
 
 /// A command's own line follows the lines about its effects within this many lines.
 const LOOKAHEAD: usize = 20;
+
+/// A cluster node's next cron tick comes within this many milliseconds.
+const TICK: i64 = 150;
 
 /// What the lines of one process have shown about its role.
 #[derive(Default)]
@@ -29,10 +32,10 @@ struct Replication {
 #[derive(Default)]
 struct Elections {
     epoch: Option<u64>,
-    /// The nodes that it flags as `FAIL`, and whether they include every failed master that has slots.
-    flagged: BTreeSet<Id>,
-    knows_all_flags: bool,
-    is_manual: bool,
+    /// The nodes that it has just flagged as `FAIL`, each with the time.
+    flagged: Vec<(i64, Id)>,
+    /// Whether it has begun to replace its present master, or was told to.
+    is_candidate: bool,
 }
 
 /// Sets the context of each step, and the last role of each life.
@@ -46,12 +49,10 @@ pub(crate) fn follow_all(lives: &mut [Life], steps: &mut [Step]) {
 
 fn follow(life: &Life, previous_role: LastRole, steps: &mut [Step]) -> LastRole {
     let mut replication = Replication { previous_role, ..Replication::default() };
-    // After a restart, a node may have loaded flags from its file.
-    let knows_all_flags = life.start.is_some() && life.previous.is_none();
-    let mut elections = Elections { knows_all_flags, ..Elections::default() };
+    let mut elections = Elections::default();
     for (position, &id) in life.steps.iter().enumerate() {
         let step = &steps[id];
-        if let Some(failed) = elections.read(step.event()) {
+        if let Some(failed) = elections.read(step) {
             let master = replication.master.get_or_insert(Peer { id: None, address: None });
             master.id.get_or_insert(failed);
         }
@@ -66,7 +67,7 @@ fn follow(life: &Life, previous_role: LastRole, steps: &mut [Step]) -> LastRole 
         let later = life.steps[position + 1..].iter().take(LOOKAHEAD).map(|later| steps[*later].event());
         context.change = replication.read(life, id, step, later);
         if context.change.is_some() {
-            elections.is_manual = false;
+            elections.is_candidate = false;
         }
         steps[id].context = context;
     }
@@ -75,28 +76,21 @@ fn follow(life: &Life, previous_role: LastRole, steps: &mut [Step]) -> LastRole 
 
 impl Elections {
     /// Returns the ID of the node's own master, if this line reveals it.
-    fn read(&mut self, event: &Event) -> Option<Id> {
-        match event {
+    fn read(&mut self, step: &Step) -> Option<Id> {
+        self.flagged.retain(|(time, _)| step.time - time <= TICK);
+        match step.event() {
             Event::Sentinel(Sentinel::NewEpoch { epoch })
             | Event::Cluster(Cluster::Election { epoch } | Cluster::ConfigEpoch { epoch }) => {
                 self.epoch = Some(*epoch);
             }
-            Event::Cluster(Cluster::Failed { node, .. }) => self.flagged.extend(node.id.clone()),
-            Event::Cluster(Cluster::Cleared { node: Peer { id: Some(id), .. } }) => {
-                self.flagged.remove(id);
+            Event::Cluster(Cluster::Failed { node, .. }) => {
+                self.flagged.extend(node.id.clone().map(|id| (step.time, id)));
             }
-            // The cluster was complete until now, so no earlier line has flagged a master with slots.
-            Event::Cluster(Cluster::Down) => self.knows_all_flags = true,
-            Event::Cluster(Cluster::Up) if !self.flagged.is_empty() => {
-                self.flagged.clear();
-                self.knows_all_flags = false;
-            }
-            Event::Cluster(Cluster::Manual { .. }) => self.is_manual = true,
-            // A replica plans an election only when its own master has failed. A manual one has no delay.
-            Event::Cluster(Cluster::Scheduled { delay: 1.., .. })
-                if self.knows_all_flags && self.flagged.len() == 1 && !self.is_manual =>
-            {
-                return self.flagged.first().cloned();
+            Event::Cluster(Cluster::Manual { .. } | Cluster::Stalled(_)) => self.is_candidate = true,
+            // A replica plans its first election as soon as it has flagged its own master.
+            Event::Cluster(Cluster::Scheduled { .. }) if !self.is_candidate => {
+                self.is_candidate = true;
+                return self.flagged.pop().filter(|_| self.flagged.is_empty()).map(|(_, id)| id);
             }
             _ => {}
         }

@@ -71,6 +71,10 @@ impl Failover {
         }
     }
 
+    fn has_epoch_of(&self, other: &Failover) -> bool {
+        self.epoch.is_some() && self.epoch == other.epoch
+    }
+
     /// The milliseconds between the first reports of the two.
     fn distance(&self, other: &Failover, steps: &[Step]) -> i64 {
         (steps[self.step].time - steps[other.step].time).abs()
@@ -198,8 +202,13 @@ fn sentinels_reports(steps: &[Step], identities: &Identities) -> Vec<Reports> {
             Sentinel::Promoted { replica, .. } => {
                 let confirmed = &mut reports.entry((&master.name, replica)).or_default().confirmed;
                 progress.least_epoch = progress.attempt.unwrap_or(progress.least_epoch);
-                progress.pending = Some((replica, confirmed.len()));
-                confirmed.push(report(replica, progress.attempt.take()));
+                let report = report(replica, progress.attempt.take());
+                // `SENTINEL FAILOVER` needs no votes, so an epoch can have two leaders.
+                match confirmed.last_mut() {
+                    Some(known) if known.has_epoch_of(&report) => known.absorb(steps, report),
+                    _ => confirmed.push(report),
+                }
+                progress.pending = Some((replica, confirmed.len() - 1));
             }
             Sentinel::Switch { new, .. } => {
                 let reports = reports.entry((&master.name, new)).or_default();
@@ -230,8 +239,7 @@ impl Reports {
         // else the nearest one.
         heard.sort_by_cached_key(|report| {
             let neighbours = &failovers[around(&failovers, MAX_PROMOTIONS, |known| known.step < report.step)];
-            let is_same_epoch = |known: &Failover| known.epoch.is_some() && known.epoch == report.epoch;
-            neighbours.iter().map(|known| (!is_same_epoch(known), known.distance(report, steps))).min()
+            neighbours.iter().map(|known| (!known.has_epoch_of(report), known.distance(report, steps))).min()
         });
 
         // Prompt reports choose first, or a sentinel's late report could take the failover of its next one.

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use super::steps::{Log, LogId, Step};
-use crate::log::read::{Entry, Event, File, Process, Role, Server, file_stem, wall_times};
+use crate::log::read::{Entry, Event, File, Process, Role, Sentinel, Server, file_stem, wall_times};
 
 /// A process's threads can write their lines this many milliseconds out of order.
 pub(crate) const JITTER: i64 = 2000;
@@ -81,8 +81,12 @@ impl<'a> Input<'a> {
         let mut directions = vec![0; self.files.len()];
         for (index, (entry, time)) in self.entries.iter().zip(times).enumerate() {
             let before = lines[entry.process].last().map_or(time, |(_, before)| *before);
-            // One small step back is not enough, because threads and corrected clocks cause those too.
-            let weight = if (time - before).abs() < JITTER { 1 } else { 2 };
+            // Threads and corrected clocks cause small steps back too, and a sentinel enters TILT after one.
+            let weight = match entry.event {
+                Event::Sentinel(Sentinel::Tilt) => 0,
+                _ if (time - before).abs() < JITTER => 1,
+                _ => 2,
+            };
             directions[self.processes[entry.process].file] += weight * (time - before).signum();
             lines[entry.process].push((index, time));
         }

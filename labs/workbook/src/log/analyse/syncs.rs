@@ -113,7 +113,7 @@ fn find_response<'s>(
         // A replica that turns to another master repeats its request. So the reply must be known to come from
         // this master: by its address, or by its replication ID.
         let has_its_id = request.history.is_some() && request.history == response.history;
-        let is_its_master = request.reply.is_none() || master.as_ref() == Some(responder);
+        let is_its_master = master.as_ref() == Some(responder);
         let may_be_its_master = master.as_ref().is_none_or(|master| identities.may_be(master, responder));
         (has_its_id || is_its_master) && may_be_its_master && request.fits(response)
     };

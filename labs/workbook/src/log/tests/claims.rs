@@ -239,3 +239,50 @@ fn a_log_is_not_that_of_a_node_which_it_flags() {
     let text = account(&[("a", log('S', &replica)), ("other", log('M', &other))]);
     assert_has(&text, &["as FAIL"], &["other as FAIL"]);
 }
+
+#[test]
+fn two_leaders_of_one_epoch_report_one_failover() {
+    let lines = [
+        (1, "+new-epoch 1"),
+        (1, "+try-failover master shop 10.0.0.1 6379"),
+        (2, "+promoted-slave slave 10.0.0.2:6379 10.0.0.2 6379 @ shop 10.0.0.1 6379"),
+    ];
+    let text = account(&[("s1", log('X', &lines)), ("s2", log('X', &lines))]);
+    assert_has(&text, &["Failover in epoch 1"], &["2 failovers"]);
+}
+
+#[test]
+fn a_retried_election_is_not_for_the_master_that_has_failed_last() {
+    let [own, other] = ["b", "d"].map(|digit| format!("Marking node {} as failing", digit.repeat(40)));
+    let delay = "Start of election delayed for 700 milliseconds (rank #0, offset 9).";
+    let lines = [
+        (1, own.as_str()),
+        (1, delay),
+        (2, "Cluster state changed: ok"),
+        (3, &other),
+        (3, "Cluster state changed: fail"),
+        (4, delay),
+        (5, "Failover election won: I'm the new master."),
+    ];
+    assert_has(&account(&[("a", log('S', &lines))]), &["a replaced bbbbbbbb"], &[]);
+}
+
+#[test]
+fn the_end_of_a_chain_does_not_give_its_masters_address_to_the_root() {
+    let root = [
+        (0, "Server initialized"),
+        (9, "Replica 10.0.0.2:6379 asks for synchronization"),
+        (
+            9,
+            "Partial resynchronization request from 10.0.0.2:6379 accepted. Sending 0 bytes of backlog starting from offset 500.",
+        ),
+    ];
+    let end = [
+        (1, "REPLICAOF 10.0.0.3:6379 enabled (user request from 'id=1 laddr=10.0.0.4:6379 name=')"),
+        (9, "Connecting to MASTER 10.0.0.3:6379"),
+        (9, "Trying a partial resynchronization (request ab:500)."),
+        (9, "Successful partial resynchronization with master."),
+    ];
+    let text = account(&[("root", log('M', &root)), ("end", log('S', &end))]);
+    assert_has(&text, &["continues from 10.0.0.3:6379"], &[]);
+}

@@ -157,6 +157,6 @@ pub(crate) fn own_addresses(lines: Lines<'_>) -> Vec<(Address, StepId)> {
         }
     }
 
-    found.extend(exchanges::addresses(lines));
+    found.extend(exchanges::addresses(lines, &found));
     found
 }

@@ -29,12 +29,16 @@ struct Exchanges<'a> {
     responses: BTreeMap<Key<'a>, Vec<&'a Response>>,
     /// The replicas of each life.
     served: BTreeSet<(LifeId, &'a Address)>,
+    /// The address that each life has logged as its own.
+    own: BTreeMap<LifeId, &'a Address>,
 }
 
-/// Addresses, each with a step that its owner has logged while it was there.
-pub(crate) fn addresses(lines: Lines<'_>) -> Vec<(Address, StepId)> {
+/// More addresses than the `known` ones, each with a step that its owner has logged while it was there.
+pub(crate) fn addresses(lines: Lines<'_>, known: &[(Address, StepId)]) -> Vec<(Address, StepId)> {
+    let known = known.iter().filter(|(address, _)| !address.is_loopback());
     let mut exchanges = Exchanges {
         lines,
+        own: known.map(|(address, step)| (lines.steps[*step].life, address)).collect(),
         authors: lines.authors(),
         requests: BTreeMap::new(),
         responses: BTreeMap::new(),
@@ -101,8 +105,13 @@ impl<'a> Exchanges<'a> {
 
     /// Whether the values allow that this is the response to that request.
     fn fits(&self, request: &Request, response: &Response) -> bool {
-        let steps = self.lines.steps;
-        steps[request.step].log != steps[response.step].log && request.fits(response)
+        let (asker, responder) = (&self.lines.steps[request.step], &self.lines.steps[response.step]);
+        // The replicas in a chain send the same values, so the address must tell them apart. But a replica
+        // may announce another address, so that is ignored if the reply brings a new ID at this very moment.
+        let is_same_stream = request.position.as_ref().map(|(id, _)| id) == request.history.as_ref();
+        let is_clear = !is_same_stream && self.distance(request, response) <= SAME_MOMENT;
+        let is_other = self.own.get(&asker.life).is_some_and(|own| Some(*own) != response.replica.as_ref());
+        asker.log != responder.log && request.fits(response) && (is_clear || !is_other)
     }
 
     /// Whether the replication ID in the reply is that of this response's node. The log of a master that has
