@@ -166,7 +166,9 @@ fn utf_16_and_logs_without_a_year_are_read() {
     let old = PARTITION.map(|(node, log)| (node, log.replace(" Jan 2027 ", " Jan ")));
     assert_eq!(account(&old), expected.replace(" Jan 2027", " Jan"));
 
-    let new_year = "7:S 01 Jan 00:00:01.000 * MASTER MODE enabled\n7:S 31 Dec 23:59:59.000 # Connection with master lost.";
+    let new_year = "7:S 01 Jan 00:00:01.000 * MASTER MODE enabled\n\
+                    7:S 01 Jan 00:00:00.000 * Connecting to MASTER h:1\n\
+                    7:S 31 Dec 23:59:59.000 # Connection with master lost.";
     let text = account(&[("a", new_year)]);
     assert!(text.find("23:59:59") < text.find("00:00:01") && text.contains("(31 Dec)"), "{text}");
 }
