@@ -52,7 +52,9 @@ fn follow(life: &Life, previous_role: LastRole, steps: &mut [Step]) -> LastRole 
     let mut elections = Elections::default();
     for (position, &id) in life.steps.iter().enumerate() {
         let step = &steps[id];
-        if let Some(failed) = elections.read(step) {
+        // In the log's first moment, the flag that matters may have been cut off.
+        let has_whole_tick = step.time - steps[life.first()].time > TICK;
+        if let Some(failed) = elections.read(step).filter(|_| has_whole_tick) {
             let master = replication.master.get_or_insert(Peer { id: None, address: None });
             master.id.get_or_insert(failed);
         }

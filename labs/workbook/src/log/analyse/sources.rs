@@ -81,18 +81,16 @@ impl<'a> Input<'a> {
         let mut directions = vec![0; self.files.len()];
         for (index, (entry, time)) in self.entries.iter().zip(times).enumerate() {
             let before = lines[entry.process].last().map_or(time, |(_, before)| *before);
-            // Threads and corrected clocks cause small steps back too, and a sentinel enters TILT after one.
-            let weight = match entry.event {
-                Event::Sentinel(Sentinel::Tilt) => 0,
-                _ if (time - before).abs() < JITTER => 1,
-                _ => 2,
-            };
-            directions[self.processes[entry.process].file] += weight * (time - before).signum();
+            // A sentinel enters TILT when its clock has jumped.
+            if entry.event != Event::Sentinel(Sentinel::Tilt) {
+                directions[self.processes[entry.process].file] += (time - before).signum();
+            }
             lines[entry.process].push((index, time));
         }
 
         let mut pieces = Vec::new();
         for (process, mut lines) in self.processes.iter().zip(lines) {
+            // A single step back may come from a clock that was corrected.
             if directions[process.file] <= -2 {
                 lines.reverse();
             }

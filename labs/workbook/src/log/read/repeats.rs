@@ -1,7 +1,6 @@
 //! Folds the lines that a process repeats, such as those of a connection that fails once a second.
 
 use std::collections::BTreeMap;
-use std::mem::discriminant;
 
 use super::entry::Entry;
 use super::event::{Event, Replica};
@@ -32,14 +31,10 @@ impl Repeats {
 
         let repeats = entry.event.repeats();
         // Another master or position begins another loop, or else the order of the two would be lost.
-        let replaces = |index: &usize| match (&entries[*index].event, &entry.event) {
-            (Event::Replica(old), Event::Replica(new)) => {
-                matches!(new, Replica::Connecting { .. } | Replica::Request { .. })
-                    && discriminant(old) == discriminant(new)
-            }
-            _ => false,
-        };
-        if !repeats || runs.iter().any(replaces) {
+        let is_request = |entry: &Entry| matches!(entry.event, Event::Replica(Replica::Request { .. }));
+        let is_new_loop = matches!(entry.event, Event::Replica(Replica::Connecting { .. }))
+            || (is_request(entry) && runs.iter().any(|index| is_request(&entries[*index])));
+        if !repeats || is_new_loop {
             runs.clear();
         }
         runs.retain(|index| Some(*index) != same);

@@ -229,6 +229,7 @@ fn a_link_stays_down_when_its_master_gets_another_address() {
 fn a_log_is_not_that_of_a_node_which_it_flags() {
     let flag = format!("Marking node {} as failing (quorum reached).", "b".repeat(40));
     let replica = [
+        (0, "Connection with master lost."),
         (1, flag.as_str()),
         (1, "Cluster state changed: fail"),
         (1, "Start of election delayed for 700 milliseconds (rank #0, offset 9)."),
@@ -256,15 +257,17 @@ fn a_retried_election_is_not_for_the_master_that_has_failed_last() {
     let [own, other] = ["b", "d"].map(|digit| format!("Marking node {} as failing", digit.repeat(40)));
     let delay = "Start of election delayed for 700 milliseconds (rank #0, offset 9).";
     let lines = [
+        (0, "Connection with master lost."),
         (1, own.as_str()),
         (1, delay),
         (2, "Cluster state changed: ok"),
         (3, &other),
         (3, "Cluster state changed: fail"),
-        (4, delay),
+        (3, delay),
         (5, "Failover election won: I'm the new master."),
     ];
     assert_has(&account(&[("a", log('S', &lines))]), &["a replaced bbbbbbbb"], &[]);
+    assert_has(&account(&[("a", log('S', &lines[4..]))]), &["a became a master"], &[]);
 }
 
 #[test]
@@ -285,4 +288,18 @@ fn the_end_of_a_chain_does_not_give_its_masters_address_to_the_root() {
     ];
     let text = account(&[("root", log('M', &root)), ("end", log('S', &end))]);
     assert_has(&text, &["continues from 10.0.0.3:6379"], &[]);
+}
+
+#[test]
+fn the_same_request_to_another_master_is_no_repetition() {
+    let request = "Trying a partial resynchronization (request ab:500).";
+    let lines = [
+        (1, "Connecting to MASTER h:1"),
+        (1, "Cluster state changed: ok"),
+        (1, request),
+        (2, "Connecting to MASTER h:2"),
+        (2, request),
+        (3, "Full resync from master: cd:900"),
+    ];
+    assert_has(&account(&[("a", log('S', &lines))]), &["needs a full sync from h:2"], &[]);
 }
