@@ -160,7 +160,14 @@ impl Truth {
             return answer.keys = answer.keys.min(keys);
         }
 
+        // A process can also have lost a key earlier, by taking back a slot that it had migrated.
+        let replica = world.get::<NodeHost>(sync.replica).map(NodeHost::node);
+        let was_lost_earlier = |(number, key): &&(u32, String)| {
+            let is_absent = replica.is_some_and(|it| it.keyspace().db(0).get(key.as_bytes()).is_none());
+            *number == world.starts(sync.replica) && is_absent
+        };
         let acknowledged = self.streams.acknowledged.get(&sync.replica).into_iter().flatten();
+        let acknowledged = acknowledged.filter(|write| !was_lost_earlier(write));
         let reached = sync.position.and_then(|(id, _)| self.streams.reached.get(&(sync.master, id)));
         sync.answer = Some(Answer {
             step: world.steps(),
