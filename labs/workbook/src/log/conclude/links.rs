@@ -26,17 +26,18 @@ impl Scope<'_> {
             let is_known = |other: &&Node| self.timeline.identities.may_be(other, replica);
             if series.len() >= MIN_SERIES && !reported.iter().rev().take(MAX_RELATED).any(is_known) {
                 reported.push(replica);
-                let time = |index: usize| self.timeline.steps[series[index]].end();
+                let time = |index: usize| self.timeline.steps[series[index].0].end();
                 let span = time(series.len() - 1) - time(0);
+                let lines = series.iter().map(|(request, reply)| reply.unwrap_or(*request));
                 let (replica, master) = (replica.clone(), last.master.clone());
-                self.conclude(Finding::RepeatedSyncs { replica, master, count: series.len(), span }, series);
+                self.conclude(Finding::RepeatedSyncs { replica, master, count: series.len(), span }, lines);
             }
         }
     }
 
-    /// The requests for full syncs in the hour up to `last`. It counts the lines of one side, in case the
-    /// other's could not be joined.
-    fn series(&self, replica: &Node, last: &Sync) -> Vec<StepId> {
+    /// The requests for full syncs in the hour up to `last`, each with the reply that its replica has logged.
+    /// It counts the lines of one side, in case the other's could not be joined.
+    fn series(&self, replica: &Node, last: &Sync) -> Vec<(StepId, Option<StepId>)> {
         let steps = &self.timeline.steps;
         let asked = |sync: &Sync| match last.request {
             Some(_) => sync.request.as_ref().map(|request| request.step),
@@ -53,7 +54,8 @@ impl Scope<'_> {
             {
                 break;
             }
-            series.extend(asked(sync).filter(|_| sync.is_full() == Some(true)));
+            let reply = last.request.as_ref().and(sync.request.as_ref()).and_then(|request| request.reply);
+            series.extend(asked(sync).filter(|_| sync.is_full() == Some(true)).map(|step| (step, reply)));
         }
         series.sort_unstable();
         series
