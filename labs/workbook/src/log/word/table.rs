@@ -124,7 +124,7 @@ fn importance(step: &Step) -> Importance {
         event if step.is_promotion() || step.is_demotion() || event.is_manual_failover() => Turning,
         Event::Action(_)
         | Event::Server(Server::Fatal | Server::Crash)
-        | Event::Sentinel(S::Promoted { .. }) => Turning,
+        | Event::Sentinel(S::Elected(_) | S::Promoted { .. }) => Turning,
 
         Event::Cluster(C::Failed { .. } | C::Cleared { .. } | C::Up | C::Migrating { .. }) => Essential,
         Event::Sentinel(S::Down(_) | S::Up(_) | S::PeerUp { .. } | S::TiltOver) => Essential,
