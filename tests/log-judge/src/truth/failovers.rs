@@ -45,7 +45,8 @@ impl Truth {
     }
 
     fn record_promotion(&mut self, world: &World<'_>, before: &State, after: &State) {
-        let (new, old, step) = (world.last_stepped(), before.master, world.steps());
+        let (new, step) = (world.last_stepped(), world.steps());
+        let old = before.master.or_else(|| self.host(before.master_id?.as_str()));
         let sender = world.current_conn().and_then(|conn| self.last_state(world.peer(new, conn), step));
         let cause = match sender {
             _ if after.slots_epoch.is_some() => Cause::Election,

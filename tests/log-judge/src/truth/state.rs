@@ -27,6 +27,8 @@ pub(crate) struct State {
     pub(crate) serves: bool,
     pub(crate) slots_epoch: Option<u64>,
     pub(crate) failed: Vec<NodeId>,
+    /// Its master in the cluster. It does not connect to one whose address it lacks.
+    pub(crate) master_id: Option<NodeId>,
 
     /// For a sentinel.
     pub(crate) is_tilted: bool,
@@ -84,6 +86,7 @@ impl State {
             state.is_master = state.is_master.map(|_| myself.is_master());
             (state.epoch, state.serves) = (view.current_epoch().0, view.serves());
             state.slots_epoch = myself.votes().then(|| myself.config_epoch().0);
+            state.master_id = myself.master();
             state.failed =
                 view.members().filter(|member| member.has_failed()).map(|member| member.id()).collect();
         }
