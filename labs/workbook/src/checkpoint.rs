@@ -9,11 +9,11 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, anyhow, bail};
 use terminal::say;
 
-use crate::exercises::Exercise;
+use crate::exercises::{self, Exercise};
 use crate::lab_name::LabName;
 use crate::progress::{Progress, history};
 use crate::repo::{self, Repo};
-use crate::{answers, backup, evening, exercises, region, scoring, source};
+use crate::{answers, backup, evening_route, region, score, scoring, source};
 
 /// The file that holds the path of an exercise's checkpoint.
 fn pointer(repo: &Repo, id: &str) -> PathBuf {
@@ -58,7 +58,7 @@ pub(crate) fn undo(repo: &Repo, name: LabName) -> Result<()> {
     if !is_whole {
         say!("  Changes outside of {id} were kept. The complete earlier file is {}", repo::here().show(copy));
     }
-    evening::record_undo(repo, id)
+    evening_route::record_undo(repo, id)
 }
 
 /// Scores the restored answer, or the progress would keep the result of the discarded code. A pass takes one
@@ -76,7 +76,7 @@ pub(crate) fn score_restored(repo: &Repo, name: LabName) -> Result<()> {
         say!("  {id} passes its test.");
         return Ok(());
     }
-    scoring::score_all(repo, &[name], false, false).map(drop)
+    score::score_all(repo, &[name], false, false).map(drop)
 }
 
 /// The error of an `undo` without a checkpoint. It names the newest backup with another answer, such as the

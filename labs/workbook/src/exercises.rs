@@ -2,8 +2,10 @@
 
 use anyhow::{Context, Result};
 pub(crate) use lessons::exercises::{Exercise, number};
+use lessons::section::Section;
 
-use crate::repo::{Lab, Repo};
+use crate::lab_name::LabName;
+use crate::repo::{self, Lab, Repo};
 
 /// The exercises of a lab in order, without its design task.
 pub(crate) fn load(repo: &Repo, lab: &Lab) -> Result<Vec<Exercise>> {
@@ -43,4 +45,22 @@ pub(crate) fn display_title(repo: &Repo, id: &str, title: &str) -> String {
 pub(crate) fn address_without(repo: &Repo, lab: &Lab, promise: &str) -> Result<String> {
     let first = load_all(repo, lab)?.into_iter().next().unwrap_or_default();
     Ok(format!("{}#without-{promise}", first.chapter.split('#').next().unwrap_or_default()))
+}
+
+/// The section at an address such as `ch00-the-wire.html#hello`.
+pub(crate) fn section(repo: &Repo, address: &str) -> Option<Section> {
+    let (page, fragment) = address.split_once(".html#")?;
+    let text = repo::read(&repo.path(format!("book/src/{page}.md"))).ok()?;
+    let headings = text.lines().filter(|line| line.starts_with("##"));
+    headings
+        .map(|line| Section::of(line.trim_start_matches('#')))
+        .find(|section| section.fragment == fragment)
+}
+
+/// Fails if the lab or exercise does not exist.
+pub(crate) fn require(repo: &Repo, name: LabName) -> Result<()> {
+    match name.exercise {
+        Some(_) => find(repo, &name.to_string()).map(drop),
+        None => repo.lab(name.lab).map(drop),
+    }
 }

@@ -2,16 +2,17 @@
 
 use anyhow::{Context, Result};
 use colored::Colorize;
-use formats::report::{Diagnosis, Report, Score};
+use formats::report::Report;
 use lessons::hints::{self, Topic};
 use terminal::say;
 
-use crate::evening::{self, Evening};
+use crate::evening::Evening;
 use crate::exercises::{self, Exercise};
 use crate::lab_name::LabName;
 use crate::progress::{self, Progress, history};
 use crate::repo::{Lab, Repo};
-use crate::{design_hints, region, scoring, source};
+use crate::scoring::{self, hint_topic};
+use crate::{design_hints, evening_route, next, overview, region, source};
 
 const HINTS: [&str; 3] = ["A nudge", "The rule", "A sketch"];
 /// The labels of a design task's hints. They are questions, because a design has no rule except its promise.
@@ -31,7 +32,7 @@ pub(crate) fn hint(repo: &Repo, name: Option<LabName>, all: bool) -> Result<()> 
         (None, Some(Evening { next: Some(next), .. })) => next.clone(),
         (None, Some(finished)) => {
             say!("\n  You have written all exercises of the evening.\n");
-            evening::offer_last_steps(repo)?;
+            overview::offer_last_steps(repo)?;
             finished.offer_main_path();
             return Ok(());
         }
@@ -91,7 +92,7 @@ fn scored_evening(repo: &Repo) -> Result<Option<Evening>> {
     if Evening::for_defaults(repo)?.is_none() {
         return Ok(None);
     }
-    for lab in evening::labs(repo) {
+    for lab in evening_route::labs(repo) {
         scoring::score_unscored(repo, Some(LabName { lab: lab.id, exercise: None }))?;
     }
     Evening::for_defaults(repo)
@@ -100,7 +101,7 @@ fn scored_evening(repo: &Repo) -> Result<Option<Evening>> {
 /// The exercise that was scored last. If it passes, or if a whole lab was scored, the next one to work on.
 fn current_exercise(repo: &Repo) -> Result<(Lab, Exercise)> {
     let progress = Progress::load(repo)?;
-    if let Some(lab) = scoring::current(repo, &progress).map(|index| &repo.labs[index]) {
+    if let Some(lab) = next::current(repo, &progress).map(|index| &repo.labs[index]) {
         let selection = history::read(repo, lab).selection;
         let mut scored = exercises::load_all(repo, lab)?;
         scored.retain(|exercise| selection.contains(&exercise.id));
@@ -116,9 +117,9 @@ fn current_exercise(repo: &Repo) -> Result<(Lab, Exercise)> {
 
 /// The lab that `score` would take, unless an extra of the lab that was scored last still fails.
 fn current_lab(repo: &Repo) -> Result<Lab> {
-    match scoring::failing(repo, None)? {
+    match next::failing(repo, None)? {
         Some(exercise) => Ok(repo.lab(exercises::number(&exercise.id).0)?.clone()),
-        None => scoring::default_lab(repo),
+        None => next::default_lab(repo),
     }
 }
 
@@ -147,21 +148,13 @@ fn current_topic(repo: &Repo, lab: &Lab, exercise: &Exercise) -> Result<Option<T
     topics.retain(|topic| topic.exercise == exercise.id);
     let scores = Report::read(&progress::last_score(repo, lab)).unwrap_or_default().exercises;
     let score = scores.into_iter().find(|score| score.id == exercise.id);
-    let failure = score.as_ref().and_then(|score| of_failure(&topics, score));
+    let failure = score.as_ref().and_then(|score| hint_topic(&topics, score));
     let is_missing = |topic: &&Topic| {
         topic.rule.is_none()
             && topic.function.is_some()
             && topic.function == missing_function(repo, lab, exercise)
     };
     Ok(failure.or_else(|| topics.iter().find(is_missing)).cloned())
-}
-
-/// The topic that lists the known mistake, or else the first that matches the fingerprint.
-pub(crate) fn of_failure<'a>(topics: &'a [Topic], score: &Score) -> Option<&'a Topic> {
-    let Diagnosis { fingerprint, mistake } = score.diagnosis.as_ref()?;
-    let own = || topics.iter().filter(|topic| topic.exercise == score.id);
-    let known = mistake.as_ref().and_then(|name| own().find(|topic| topic.mistakes.contains(name)));
-    known.or_else(|| own().find(|topic| topic.matches(fingerprint)))
 }
 
 /// The label of the first region that is still a `todo!`, if another region of the exercise is written.

@@ -6,9 +6,11 @@
 mod answers;
 mod author;
 mod backup;
+mod cargo;
 mod checkpoint;
 mod design_hints;
 mod evening;
+mod evening_route;
 mod exercises;
 #[cfg(test)]
 mod fixture;
@@ -17,12 +19,14 @@ mod help;
 mod hints;
 mod lab_copies;
 mod lab_name;
+mod next;
 mod nodes;
 mod overview;
 mod progress;
 mod quiz;
 mod rebuild;
 mod repo;
+mod score;
 mod scoring;
 mod show;
 mod source;
@@ -32,12 +36,13 @@ mod watch;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use answers::Other;
 use anyhow::Result;
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
-use lab_name::LabName;
 use regions::{region, scanner};
-use repo::Repo;
+
+use self::answers::Other;
+use self::lab_name::LabName;
+use self::repo::Repo;
 
 /// The workbook's command-line tool. Without a command, it shows your progress and the next exercise.
 #[derive(Parser)]
@@ -259,7 +264,7 @@ fn run(repo: &Repo, task: Option<Task>) -> Result<bool> {
     let done = |()| true;
     match task {
         None => overview::overview(repo).map(done),
-        Some(Task::Score { names, all, json }) => scoring::score_all(repo, &names, all, json),
+        Some(Task::Score { names, all, json }) => score::score_all(repo, &names, all, json),
         Some(Task::Quiz { about }) => quiz::quiz(repo, about).map(done),
         Some(Task::Checkpoint { exercise }) => checkpoint::checkpoint(repo, exercise).map(done),
         Some(Task::Undo { exercise }) => {
@@ -278,7 +283,9 @@ fn run(repo: &Repo, task: Option<Task>) -> Result<bool> {
                 if starter { Other::Starter } else { Other::Reference(give_up.then_some(key.as_deref())) };
             answers::diff(repo, lab, other).map(done)
         }
-        Some(Task::Update { check }) => update::update(repo, check).map(done),
+        Some(Task::Update { check }) => {
+            update::update(repo, check, nodes::programs::refresh_reference).map(done)
+        }
         Some(Task::New { folder }) => update::new(&folder).map(done),
         Some(Task::Start(options)) => nodes::start::start(repo, &options).map(done),
         #[cfg(unix)]

@@ -6,11 +6,13 @@ use formats::report::{Cost, Report, Star};
 use lessons::questions;
 use terminal::say;
 
-use crate::evening::{self, Evening};
+use crate::checkpoint;
+use crate::evening::Evening;
+use crate::evening_route::{self, CAPSTONE, EXPERIMENT, TO_BREAK};
 use crate::exercises::{self, Exercise};
+use crate::next::{current_with, next, next_from};
 use crate::progress::{self, Progress, history};
 use crate::repo::{self, Lab, Repo};
-use crate::scoring::{current_with, next, next_from};
 
 pub(crate) fn overview(repo: &Repo) -> Result<()> {
     // Save the results of any `cargo test` runs since the last command.
@@ -83,9 +85,9 @@ pub(crate) fn next_in_evening(repo: &Repo, evening: &Evening, unscored: &[String
         Some((_, exercise)) if unscored.contains(&exercise.id) => score_first(),
         Some((lab, exercise)) => {
             say!("  {}  {} {} (In one evening)", "Next".bold(), exercise.id, exercise.display_title);
-            instructions(repo, lab, exercise, &format!(" -- {}", evening::ids_in(lab).join(" ")));
+            instructions(repo, lab, exercise, &format!(" -- {}", evening_route::ids_in(lab).join(" ")));
         }
-        None => evening::offer_last_steps(repo)?,
+        None => offer_last_steps(repo)?,
     }
     evening.offer_main_path();
     Ok(())
@@ -239,4 +241,32 @@ fn costs(repo: &Repo, lab: &Lab, stale: &[String]) {
         say!("        {name}: {} (reference: {reference})", format!("{yours} {unit}").trim_end());
     }
     println!();
+}
+
+/// Names what follows the exercises: the capstone, then step 7, and then the design task.
+pub(crate) fn offer_last_steps(repo: &Repo) -> Result<()> {
+    let (progress, next) = (Progress::load(repo)?, "Next".bold());
+    let is_saved = checkpoint::exists(repo, TO_BREAK);
+    if !progress.passed(CAPSTONE) {
+        say!("  {next}  Run your five answers in running nodes (In one evening)");
+        say!("        read the book, graduation.html#capstone");
+        say!("        run      cargo workbook drill all\n");
+    } else if is_saved || !progress.passed(EXPERIMENT) {
+        say!("  {next}  Step 7: break {TO_BREAK} with one line (In one evening)");
+        say!("        read the book, evening.html#route");
+        // Once the answer has changed, a second checkpoint would save the broken code.
+        let stale = history::stale(repo, &exercises::find(repo, TO_BREAK)?.0, &progress)?;
+        let is_changed = !progress.passed(TO_BREAK) || stale.iter().any(|id| id == TO_BREAK);
+        if !(is_saved && is_changed) {
+            say!("        save     cargo workbook checkpoint {TO_BREAK}");
+        }
+        say!("        change   let `votes_needed` return just the quorum");
+        say!("        run      cargo workbook drill 5");
+        say!("        restore  cargo workbook undo {TO_BREAK}\n");
+    } else {
+        let (lab, task) = exercises::find(repo, "5.9")?;
+        say!("  {next}  Design task {} {} (after the evening)", task.id, task.display_title);
+        instructions(repo, &lab, &task, &format!(" -- {}", task.id));
+    }
+    Ok(())
 }

@@ -78,7 +78,7 @@ mod tests {
     #[test]
     fn test_packages_are_never_regular_dependencies() {
         let output =
-            crate::scoring::cargo().args(["metadata", "--no-deps", "--format-version=1"]).output().unwrap();
+            crate::cargo::cargo().args(["metadata", "--no-deps", "--format-version=1"]).output().unwrap();
         let metadata: Value = serde_json::from_slice(&output.stdout).expect("cargo prints JSON");
         let tests = Path::new(metadata["workspace_root"].as_str().unwrap()).join("tests");
         let is_in_tests =

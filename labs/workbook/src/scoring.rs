@@ -1,4 +1,4 @@
-//! `score`, and which exercise comes next.
+//! Runs a lab's suite, and saves the result.
 
 mod suite_output;
 
@@ -7,152 +7,19 @@ use std::path::PathBuf;
 use std::process::{self, Command, Stdio};
 
 use anyhow::{Context, Result};
-use formats::report::{HISTORY, Report, State, Understanding};
-use lessons::programs::Program;
-use lessons::questions::{self, Question};
-use serde_json::Value;
+use formats::report::{Diagnosis, HISTORY, Report, Score};
+use lessons::hints::Topic;
 use tempfile::{NamedTempFile, TempPath};
 use terminal::say;
 
 use self::suite_output::output_with_progress;
-use crate::evening::{self, Evening};
-use crate::exercises::{self, Exercise};
+use crate::cargo::cargo;
 use crate::lab_name::LabName;
+use crate::next::current;
 use crate::progress::Progress;
 use crate::progress::history::{self, Digests};
 use crate::repo::{self, Lab, Repo};
-use crate::{overview, rebuild};
-
-/// The cargo that started this program, so that a toolchain override also applies to child processes.
-pub(crate) fn cargo() -> Command {
-    Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()))
-}
-
-/// The index of the learner's current lab: the most recently scored one, or else the highest that is begun.
-pub(crate) fn current(repo: &Repo, progress: &Progress) -> Option<usize> {
-    current_with(repo, progress, |lab| progress.unscored(repo, lab).is_ok_and(|ids| !ids.is_empty()))
-}
-
-/// Like [`current`], for a caller that has already searched the labs for unscored code.
-pub(crate) fn current_with(
-    repo: &Repo,
-    progress: &Progress,
-    has_unscored: impl Fn(&Lab) -> bool,
-) -> Option<usize> {
-    let scored = repo.labs.iter().position(|lab| Some(lab.id) == progress.current_lab);
-    scored.or_else(|| repo.labs.iter().rposition(|lab| progress.has_begun(lab) || has_unscored(lab)))
-}
-
-/// The first failing exercise in this lab, or by default in the learner's current lab. The exercises that
-/// were scored last take precedence.
-pub(crate) fn failing(repo: &Repo, lab: Option<u32>) -> Result<Option<Exercise>> {
-    let progress = Progress::load(repo)?;
-    let lab = match lab {
-        Some(lab) => repo.lab(lab)?,
-        None => &repo.labs[current(repo, &progress).unwrap_or(0)],
-    };
-    let selection = history::read(repo, lab).selection;
-    let failing =
-        exercises::load_all(repo, lab)?.into_iter().filter(|exercise| progress.failed(&exercise.id));
-    Ok(failing.min_by_key(|exercise| !selection.contains(&exercise.id)))
-}
-
-/// What `score` and `watch` take without an argument: one step of the evening, or else the default lab. The
-/// list is never empty, and all its names are in one lab.
-pub(crate) fn default_names(repo: &Repo) -> Result<Vec<LabName>> {
-    match Evening::for_defaults(repo)? {
-        Some(evening) => evening::ids_in(evening.lab_to_score(repo)?).into_iter().map(str::parse).collect(),
-        None => Ok(vec![LabName { lab: default_lab(repo)?.id, exercise: None }]),
-    }
-}
-
-/// The current lab until its core and design are done, then the next.
-pub(crate) fn default_lab(repo: &Repo) -> Result<Lab> {
-    let progress = Progress::load(repo)?;
-    if let Some(lab) = current(repo, &progress).map(|index| &repo.labs[index]) {
-        let is_open = |one: &Exercise| (one.core || one.world.is_some()) && !progress.done(&one.id);
-        if exercises::load_all(repo, lab)?.iter().any(is_open) {
-            return Ok(lab.clone());
-        }
-    }
-    let next = next(repo, &progress)?.map(|(lab, _)| lab);
-    next.or_else(|| repo.labs.last().cloned()).context("there are no labs")
-}
-
-/// The next exercise to do. The order is: core exercises, design tasks, core exercises of optional labs,
-/// extras, and whole programs. Within each kind, the current lab comes first, then later labs, then skipped
-/// ones. The current lab never counts as optional. A lab's recommended extra precedes its other extras.
-pub(crate) fn next(repo: &Repo, progress: &Progress) -> Result<Option<(Lab, Exercise)>> {
-    next_from(repo, progress, current(repo, progress))
-}
-
-/// Like [`next`], given the index of the current lab.
-pub(crate) fn next_from(
-    repo: &Repo,
-    progress: &Progress,
-    here: Option<usize>,
-) -> Result<Option<(Lab, Exercise)>> {
-    let (before, after) = repo.labs.split_at(here.unwrap_or(0));
-    type Filter = fn(&Exercise) -> bool;
-    let passes: [(bool, Filter); 5] = [
-        (false, |exercise| exercise.core),
-        (false, |exercise| exercise.world.is_some()),
-        (true, |exercise| exercise.core && Program::of(&exercise.id).is_none()),
-        (true, |exercise| !exercise.core),
-        (true, |_| true),
-    ];
-    for (with_detours, is_wanted) in passes {
-        for (index, lab) in (before.len()..).zip(after).chain((0..).zip(before)) {
-            if lab.detour && !with_detours && here != Some(index) {
-                continue;
-            }
-            let is_next = |exercise: &Exercise| is_wanted(exercise) && !progress.done(&exercise.id);
-            let open = exercises::load_all(repo, lab)?.into_iter().filter(is_next);
-            if let Some(exercise) = open.min_by_key(|exercise| lab.priority(exercise)) {
-                return Ok(Some((lab.clone(), exercise)));
-            }
-        }
-    }
-    Ok(None)
-}
-
-/// Scores the named labs and exercises, all labs, or the current lab. Returns true if everything passes. With
-/// `all`, exercises that are not started do not count as failures.
-pub(crate) fn score_all(repo: &Repo, names: &[LabName], all: bool, json: bool) -> Result<bool> {
-    names.iter().try_for_each(|name| require(repo, *name))?;
-    let is_default = names.is_empty() && !all;
-    let names = &if is_default { default_names(repo)? } else { names.to_vec() };
-    let labs = repo.labs.iter().filter(|lab| all || names.iter().any(|name| name.lab == lab.id));
-    let mut reports = Vec::new();
-    let mut passed = true;
-    for lab in labs {
-        let mut report = score(repo, lab, names, all, !json)?;
-        if json {
-            add_understanding(&mut report, &Progress::load(repo)?, &questions::load(&repo.root, lab.id)?);
-        }
-        let good = match &report.task {
-            _ if all => report.exercises.iter().all(|score| score.state != State::Failed),
-            // As in `cargo test`, a design task decides the result only if it is scored alone.
-            Some(task) if report.exercises.is_empty() => task.state == State::Passed,
-            _ if lab.has_programs() && named_exercises(names, lab.id).is_empty() => {
-                report.points > 0 && report.open().all(|score| score.state != State::Failed)
-            }
-            _ => report.points == report.of,
-        };
-        passed &= good && report.error.is_none();
-        reports.push(report.to_json());
-    }
-    if json {
-        let one = if reports.len() == 1 { reports.remove(0) } else { Value::Array(reports) };
-        println!("{one:#}");
-    } else if is_default && passed {
-        // The screen of a few named exercises has no next step once they pass.
-        if let Some(evening) = Evening::for_defaults(repo)? {
-            overview::next_in_evening(repo, &evening, &[])?;
-        }
-    }
-    Ok(passed)
-}
+use crate::{exercises, rebuild};
 
 /// Scores the code in a lab or an exercise that has no score, for a command that depends on the result. The
 /// default is the current lab.
@@ -196,32 +63,15 @@ pub(crate) fn failing_now(repo: &Repo, lab: &Lab, mut ids: Vec<String>) -> Resul
     Ok(Some(ids))
 }
 
-/// Fails if the lab or exercise does not exist.
-pub(crate) fn require(repo: &Repo, name: LabName) -> Result<()> {
-    match name.exercise {
-        Some(_) => exercises::find(repo, &name.to_string()).map(drop),
-        None => repo.lab(name.lab).map(drop),
-    }
-}
-
-/// Adds the quiz results to a lab's report.
-fn add_understanding(report: &mut Report, progress: &Progress, questions: &[Question]) {
-    report.questions = Some(progress.understanding(questions));
-    for score in &mut report.exercises {
-        let understood = progress.understood(&score.id, questions);
-        score.understanding = Some(Understanding { written: score.state == State::Passed, understood });
-    }
-}
-
 /// The named exercises of one lab. An empty list means the whole lab.
-fn named_exercises(names: &[LabName], lab: u32) -> Vec<String> {
+pub(crate) fn named_exercises(names: &[LabName], lab: u32) -> Vec<String> {
     let own = names.iter().filter(|name| name.lab == lab);
     own.map(|name| name.exercise.map(|_| name.to_string())).collect::<Option<_>>().unwrap_or_default()
 }
 
 /// Scores a lab or its named exercises, and saves the result. If the lab gives no score, the report has an
 /// `error` instead of exercises.
-fn score(repo: &Repo, lab: &Lab, names: &[LabName], all: bool, show: bool) -> Result<Report> {
+pub(crate) fn score(repo: &Repo, lab: &Lab, names: &[LabName], all: bool, show: bool) -> Result<Report> {
     let (only, digests) = (named_exercises(names, lab.id), history::digests(repo, lab)?);
     if show {
         warn_of_long_build(repo, lab);
@@ -398,64 +248,22 @@ pub(crate) fn temporary_file() -> Result<TempPath> {
     Ok(file.into_temp_path())
 }
 
+/// The topic that lists the known mistake, or else the first that matches the fingerprint.
+pub(crate) fn hint_topic<'a>(topics: &'a [Topic], score: &Score) -> Option<&'a Topic> {
+    let Diagnosis { fingerprint, mistake } = score.diagnosis.as_ref()?;
+    let own = || topics.iter().filter(|topic| topic.exercise == score.id);
+    let known = mistake.as_ref().and_then(|name| own().find(|topic| topic.mistakes.contains(name)));
+    known.or_else(|| own().find(|topic| topic.matches(fingerprint)))
+}
+
 #[cfg(test)]
 mod tests {
-    use formats::report::Score;
-    use serde_json::json;
-
     use super::*;
-    use crate::progress;
-
-    /// The next exercise for a learner in lab `here`, who has passed the core of these labs.
-    fn after(here: Option<usize>, finished: impl IntoIterator<Item = usize>) -> Exercise {
-        let repo = Repo::find().unwrap();
-        let mut progress = Progress::default();
-        let all = finished.into_iter().flat_map(|lab| exercises::load(&repo, &repo.labs[lab]).unwrap());
-        all.filter(|exercise| exercise.core)
-            .for_each(|core| progress.exercise(&core.id).state = progress::LastScore::Was(State::Passed));
-        next_from(&repo, &progress, here).unwrap().unwrap().1
-    }
-
-    #[test]
-    fn core_exercises_are_suggested_before_optional_ones() {
-        let lab = |exercise: Exercise| exercises::number(&exercise.id).0;
-        assert_eq!(lab(after(None, [])), 1, "lab 0 is a detour");
-        assert_eq!(lab(after(Some(0), [])), 0, "for those who take it");
-        assert_eq!(lab(after(Some(1), [1])), 2);
-        assert!(after(Some(11), 1..=11).world.is_some());
-        assert_eq!(after(Some(12), []).id, "12.1");
-    }
-
-    #[test]
-    fn the_recommended_extra_is_suggested_before_the_others() {
-        let mut repo = Repo::find().unwrap();
-        repo.labs.retain(|lab| lab.id == 10);
-        let mut progress = Progress::default();
-        for expected in ["10.1", "10.2", "10.3", "10.9", "10.4"] {
-            assert_eq!(next_from(&repo, &progress, None).unwrap().unwrap().1.id, expected);
-            progress.exercise(expected).state = progress::LastScore::Was(State::Passed);
-        }
-    }
 
     #[test]
     fn selecting_a_whole_lab_overrides_a_selection_of_its_exercises() {
         let names = ["5.1", "2.3", "5.4", "2"].map(|name| name.parse().unwrap());
         assert_eq!(named_exercises(&names, 5), ["5.1", "5.4"]);
         assert!(named_exercises(&names, 2).is_empty());
-    }
-
-    #[test]
-    fn the_json_report_includes_quiz_results() {
-        let (_folder, repo) = crate::fixture::small_workbook();
-        let mut progress = Progress::default();
-        progress.questions.entry("first".into()).or_default().streak = 1;
-        let score = |id: &str, state| Score { id: id.into(), state, ..Score::default() };
-        let mut report = Report::new(0, vec![score("0.1", State::Passed), score("0.2", State::Failed)], None);
-        add_understanding(&mut report, &progress, &questions::load(&repo.root, 0).unwrap());
-        let json = report.to_json();
-        let pair = |index: usize| ["written", "understood"].map(|name| json["exercises"][index].get(name));
-        assert_eq!(json["questions"], json!({"understood": 1, "of": 2}));
-        assert_eq!(pair(0), [Some(&json!(true)), Some(&json!(false))]);
-        assert_eq!(pair(1), [Some(&json!(false)), Some(&Value::Null)]);
     }
 }

@@ -4,12 +4,11 @@
 //! passes. Their runs are drawn and played in a page of the book. A fault schedule of lab 10 passes by
 //! causing a failure, so its run is also shown when it passes.
 
-use std::env;
 use std::io::{self, IsTerminal};
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::sync::mpsc;
-use std::thread;
+use std::{env, thread};
 
 use anyhow::{Context, Result};
 use colored::Colorize;
@@ -22,7 +21,7 @@ use crate::exercises::{self, Exercise};
 use crate::lab_name::LabName;
 use crate::nodes::book_server;
 use crate::repo::{self, Repo};
-use crate::scoring;
+use crate::{next, scoring};
 
 /// The number of context lines around the divergence, unless `--all` is given.
 const BEFORE: usize = 12;
@@ -37,7 +36,7 @@ pub(crate) fn show(repo: &Repo, name: Option<LabName>, all: bool, open: bool) ->
         Some(name) if name.exercise.is_some() => exercises::find(repo, &name.to_string())?.1,
         _ => {
             scoring::score_unscored(repo, name)?;
-            let failing = scoring::failing(repo, name.map(|name| name.lab))?;
+            let failing = next::failing(repo, name.map(|name| name.lab))?;
             failing.context("no exercise of this lab failed when it was last scored. To score it again: cargo workbook score")?
         }
     };

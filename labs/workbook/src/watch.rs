@@ -12,10 +12,10 @@ use colored::Colorize;
 use terminal::say;
 
 use self::poll::Poller;
-use crate::hints;
 use crate::lab_name::LabName;
 use crate::repo::{self, Lab, Repo};
 use crate::scoring::{self, Output};
+use crate::{exercises, hints, score};
 
 /// An editor saves in several steps, so wait until there has been no change for this long.
 const QUIET: Duration = Duration::from_millis(40);
@@ -37,10 +37,10 @@ enum Event {
 pub(crate) fn watch(repo: &Repo, name: Option<LabName>) -> Result<()> {
     let names = match name {
         Some(name) => vec![name],
-        None => scoring::default_names(repo)?,
+        None => score::default_names(repo)?,
     };
     let name = names[0];
-    scoring::require(repo, name)?;
+    exercises::require(repo, name)?;
     let lab = repo.lab(name.lab)?;
     let (sender, events) = mpsc::channel();
     let mut poller = Poller::new(&repo.path(&lab.lab));

@@ -2,10 +2,9 @@
 
 use anyhow::Result;
 use lessons::labs::Priority;
-use lessons::section::Section;
 
-use crate::author::check::Problems;
-use crate::exercises::Exercise;
+use super::check::Problems;
+use crate::exercises::{Exercise, section};
 use crate::repo::{self, Lab, Repo};
 
 /// The time estimates of the exercises, from which each chapter's total is calculated.
@@ -15,16 +14,6 @@ const TIMES: &str = "book/src/times.toml";
 pub(super) fn minutes(repo: &Repo) -> Result<toml::Table> {
     let times: toml::Table = repo::read_toml(&repo.path(TIMES))?;
     Ok(times.get("exercises").and_then(|exercises| exercises.as_table()).cloned().unwrap_or_default())
-}
-
-/// The section at an address such as `ch00-the-wire.html#hello`.
-pub(super) fn section(repo: &Repo, address: &str) -> Option<Section> {
-    let (page, fragment) = address.split_once(".html#")?;
-    let text = repo::read(&repo.path(format!("book/src/{page}.md"))).ok()?;
-    let headings = text.lines().filter(|line| line.starts_with("##"));
-    headings
-        .map(|line| Section::of(line.trim_start_matches('#')))
-        .find(|section| section.fragment == fragment)
 }
 
 /// Compares the book with an exercise's declaration. A design task has a section instead of a box.

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use anyhow::Result;
 use formats::report::State;
 
-use crate::author::{book, generate, hint_topics, questions, quoted_runs};
+use super::{book, generate, hint_topics, questions, quoted_runs};
 use crate::exercises::{self, Exercise};
 use crate::handout::Handout;
 use crate::repo::{self, Lab, Repo};
@@ -143,7 +143,7 @@ fn patches_fit(repo: &Repo, lab: &Lab, problems: &mut Problems) -> Result<()> {
                 problems.push(format!("{name}: `old` must occur exactly once in {file}"));
             }
             let section = formats::catalog::stage_section(&chapter, &patch.stage);
-            if book::section(repo, &section).is_none() {
+            if exercises::section(repo, &section).is_none() {
                 problems.push(format!("{name}: the book has no section {section}"));
             }
         }

@@ -14,7 +14,7 @@ mod mutants;
 mod patches;
 mod questions;
 mod quoted_runs;
-mod releases;
+pub(crate) mod releases;
 mod shim;
 mod starter_comments;
 mod suite_runner;

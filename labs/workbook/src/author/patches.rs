@@ -5,10 +5,10 @@
 //! tree. It builds one patch after another incrementally, while the earlier ones are being scored.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::env::{self, consts::EXE_SUFFIX};
+use std::env::consts::EXE_SUFFIX;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
-use std::{fs, thread};
+use std::{env, fs, thread};
 
 use anyhow::{Context, Result, ensure};
 use formats::report::Report;
@@ -16,11 +16,10 @@ use lessons::patches::{self, Patch};
 use lessons::programs::{self, COMMANDS, Program};
 use serde_json::Value;
 
-use crate::author::{catalog, mistakes};
+use super::{catalog, mistakes};
 use crate::lab_copies::Purpose;
-use crate::nodes::build_progress;
 use crate::repo::{self, Lab, Repo};
-use crate::{scoring, source};
+use crate::{cargo, scoring, source};
 
 /// Many mistakes show only as a timeout, so the long `SCORE_TIMEOUT_MS` of CI does not apply here.
 const TIMEOUT_MS: &str = "5000";
@@ -95,7 +94,7 @@ impl Build {
         }
         options.sort();
         options.dedup();
-        let suite = build_progress::executable(&messages, "score")?;
+        let suite = cargo::executable(&messages, "score")?;
         Ok(Build { suite, options, folder: purpose.folder(repo, lab) })
     }
 

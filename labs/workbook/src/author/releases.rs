@@ -16,12 +16,9 @@ use serde::Deserialize;
 
 use crate::repo::{self, Repo};
 use crate::update::file_tree::{File, FileTree};
-use crate::update::releases::{Base, FOLDER, Release, Releases, is_learners};
+use crate::update::releases::{ANSWERS, Base, FOLDER, Release, Releases, is_learners};
 use crate::update::{answers, embedded_release, git, plan};
 use crate::{region, scoring};
-
-/// The answers to earlier releases, relative to the repository root. Handouts omit them.
-pub(super) const ANSWERS: &str = "tests/releases/answers";
 
 /// `answers/wrong.toml`. It is not part of `releases.toml`, because released programs reject new keys there.
 #[derive(Deserialize)]

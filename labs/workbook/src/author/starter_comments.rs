@@ -7,8 +7,7 @@ use std::path::Path;
 use anyhow::Result;
 use lessons::labs::Priority;
 
-use crate::author::book;
-use crate::exercises::Exercise;
+use crate::exercises::{self, Exercise};
 use crate::region;
 use crate::repo::{self, Lab, Repo};
 
@@ -100,7 +99,7 @@ pub(super) fn with_notes(
 
 fn note(repo: &Repo, lab: &Lab, exercise: &Exercise) -> String {
     let kind = if exercise.core { "Core exercise" } else { "Optional extra" };
-    match book::section(repo, &exercise.chapter) {
+    match exercises::section(repo, &exercise.chapter) {
         Some(section) => format!("{kind}. See chapter {}, \"{}\".", lab.id, section.title),
         // `reset` generates starters too, and must work if the learner has edited the book.
         None => format!("{kind}. See chapter {}.", lab.id),

@@ -2,10 +2,9 @@
 //! bodies. `author mistakes` and `author mutants` build it once, and run it once per choice.
 
 use std::collections::BTreeSet;
-use std::env;
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+use std::{env, fs};
 
 use anyhow::{Context, Result, anyhow, ensure};
 use formats::report::{Report, Stars};
@@ -14,12 +13,12 @@ use regions::copy::{self, CHOSEN, Choice, Fallback, Generator, Source};
 use regions::files::write_if_changed;
 use serde_json::Value;
 
-use crate::author::shim;
+use super::shim;
+use crate::cargo::{self, cargo};
 use crate::exercises::Exercise;
 use crate::lab_copies::Purpose;
-use crate::nodes::build_progress;
 use crate::repo::{self, Lab, Repo};
-use crate::scoring::{self, cargo};
+use crate::scoring;
 
 /// The folder of the marker files, inside the copy.
 const MARKS: &str = "reached";
@@ -180,7 +179,7 @@ pub(crate) fn build(
         ensure!(!errors.is_empty(), "{}", String::from_utf8_lossy(&output.stderr));
         return Ok(Err(errors));
     }
-    let program = build_progress::executable(&messages, "score")?;
+    let program = cargo::executable(&messages, "score")?;
     let snapshots = repo.path(lab.suite()).join("snapshots");
     Ok(Ok(Runner { program, crate_dir, snapshots, timeout_ms }))
 }

@@ -8,11 +8,12 @@ use std::path::PathBuf;
 use std::time::SystemTime;
 
 use chrono::{Local, NaiveDateTime};
-use workbook::log::FORMAT;
 
+use super::folders::nodes_folder;
+use super::partition;
 use super::shape::{Node, Plan};
-use super::{nodes_folder, partition};
 use crate::repo::Repo;
+use workbook::log::FORMAT;
 
 /// A line's text before and after its time, as in a server's log.
 const PREFIX: &str = "0:M ";

@@ -9,11 +9,11 @@ mod tests;
 
 use super::availability::{self, Availability, Refusal, Writes};
 use super::discovery::Subject;
-use super::node_status::{NodeStatus, Unavailable, clause};
+use super::node_status::{NodeStatus, Unavailable, clause, other_members};
 use super::section_servers::SectionServers;
 use super::shape::{Node, Plan};
 use super::status_table::StatusTable;
-use super::{client, cluster, cluster_members, process, programs, sentinels};
+use super::{client, cluster_view, pid_files, process, programs, sentinels};
 use crate::repo::Repo;
 
 pub(super) const COPY: &str = "cargo workbook cluster copy";
@@ -104,8 +104,8 @@ fn restarts(repo: &Repo, is_plan: bool, table: &StatusTable) -> Vec<Step> {
     steps.extend(line(&others, BY_HAND).map(Step::AfterCopy));
 
     // A member that was reset has a new ID. Its old entry has no address, so no restart would help.
-    let newest = cluster_members::newest(nodes.iter().filter_map(NodeStatus::view));
-    let added = newest.into_iter().flat_map(|view| view.other_members(nodes));
+    let newest = cluster_view::newest(nodes.iter().filter_map(NodeStatus::view));
+    let added = newest.into_iter().flat_map(|view| other_members(view, nodes));
     for row in added.filter(|row| row.trouble().is_some() && !row.is("noaddr") && !row.is("handshake")) {
         let port = row.port;
         steps.push(Step::AfterCopy(format!("Port {port} is unreachable. To restart that member: {BY_HAND}")));
@@ -157,7 +157,7 @@ fn errors(nodes: &[NodeStatus]) -> impl Iterator<Item = String> {
 /// If a node that the reader has started returns an error, the cause may be the reader's own options.
 fn restart_with_usual_options(repo: &Repo, one: &NodeStatus) -> Option<Step> {
     let has_error = matches!(one.answer, Err(Unavailable::Error(_)));
-    let is_by_hand = one.node.process_name.is_none() && cluster::started(repo, &one.node).is_none();
+    let is_by_hand = one.node.process_name.is_none() && pid_files::started(repo, &one.node).is_none();
     let name = &one.node.name;
     let heading = format!("{name} was started by hand. To restart it with the usual options:");
     let restart = [format!("cargo workbook cluster kill {name}"), UP.into()];
@@ -170,7 +170,7 @@ fn monitor(client: &str, nodes: &[NodeStatus]) -> Option<Step> {
         one.node.watches.is_some()
             && matches!(one.answer, Err(Unavailable::Error(_)))
             && client::ask(one.node.port, "INFO sentinel")
-                .is_ok_and(|info| sentinels::first_master(&info).is_none())
+                .is_ok_and(|info| client::first_master(&info).is_none())
     };
     let Node { name, port, .. } = &nodes.iter().find(monitors_nothing)?.node;
     let [master] = Vec::from_iter(nodes.iter().filter(|one| one.is_master()))[..] else { return None };

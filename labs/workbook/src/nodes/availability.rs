@@ -10,8 +10,8 @@ use ::client::cluster_nodes::NodeLine;
 use colored::Colorize;
 
 use super::client;
-use super::cluster_members::{self, SLOTS, View, slots};
-use super::node_status::{Answer, NodeStatus, Unavailable, clause, names};
+use super::cluster_view::{self, SLOTS, View, slots};
+use super::node_status::{Answer, NodeStatus, Unavailable, clause, names, other_members};
 
 /// Whether the nodes accept writes.
 #[derive(Debug)]
@@ -152,8 +152,8 @@ impl Judge<'_> {
             return (Writes::SplitBrain, "several masters accept writes for the same slots".into());
         }
         // We do not ask a member that the reader has started elsewhere, so the other members' view counts.
-        let newest = cluster_members::newest(self.nodes.iter().filter_map(NodeStatus::view));
-        let mut added = newest.map(|view| view.other_members(self.nodes)).unwrap_or_default();
+        let newest = cluster_view::newest(self.nodes.iter().filter_map(NodeStatus::view));
+        let mut added = newest.map(|view| other_members(view, self.nodes)).unwrap_or_default();
         added.retain(|row| !row.ranges().is_empty());
         let (healthy, troubled): (Vec<&NodeLine>, Vec<&NodeLine>) =
             added.iter().partition(|row| row.trouble().is_none());

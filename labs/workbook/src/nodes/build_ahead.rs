@@ -21,9 +21,10 @@ use anyhow::{Context, Result};
 use processes::Process;
 use rustix::process::{Pid, Signal, getpid, kill_process_group, nice, test_kill_process_group};
 
-use super::{prepare, send_at_end_of_input, wait_until};
+use super::prepare;
+use super::wait::{send_at_end_of_input, wait_until};
 use crate::repo::Repo;
-use crate::{evening, exercises, rebuild};
+use crate::{cargo, evening_route, exercises};
 
 /// The default of `nice`. At the lowest priority, a killed cargo would need longer to exit and free its lock.
 const NICENESS: i32 = 10;
@@ -52,8 +53,7 @@ impl BuildAhead {
     /// Starts the builder, if the set-up is an ordinary one. Otherwise each command builds what it needs, as
     /// it does without `start`.
     pub(super) fn start(repo: &Repo) -> Option<BuildAhead> {
-        let folders =
-            rebuild::cargo_folders(repo).filter(|folders| setup::is_ordinary(&repo.root, folders))?;
+        let folders = cargo::cargo_folders(repo).filter(|folders| setup::is_ordinary(&repo.root, folders))?;
         fs::create_dir_all(folders.tests())
             .and_then(|()| fs::write(folders.tests().join(MARKER), ""))
             .ok()?;
@@ -89,8 +89,7 @@ pub(crate) fn run(repo: &Repo) -> Result<()> {
     let root = repo.root.canonicalize()?;
     let (sender, closed) = mpsc::channel();
     send_at_end_of_input(sender);
-    let marker =
-        rebuild::cargo_folders(repo).context("cargo does not name its folders")?.tests().join(MARKER);
+    let marker = cargo::cargo_folders(repo).context("cargo does not name its folders")?.tests().join(MARKER);
     if !wait_for_quiet(&root, &closed) || !marker.exists() {
         return Ok(());
     }
@@ -102,7 +101,7 @@ pub(crate) fn run(repo: &Repo) -> Result<()> {
 
     // Build in the order of the evening. A lab that does not compile must not hold up the rest, and the
     // learner will see its error at the next score.
-    let mut labs = evening::ROUTE.map(|id| exercises::number(id).0).to_vec();
+    let mut labs = evening_route::ROUTE.map(|id| exercises::number(id).0).to_vec();
     labs.dedup();
     for lab in labs {
         let _ = repo.lab(lab).and_then(|lab| prepare::build_tests(repo, lab));

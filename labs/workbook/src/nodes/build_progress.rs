@@ -9,12 +9,12 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
 use launch::Watchdog;
-use serde_json::Value;
 use terminal::say;
 
-use super::{heartbeat, now};
+use super::heartbeat;
+use super::wait::{now, shown};
+use crate::cargo::{cargo, executable};
 use crate::repo::Repo;
-use crate::scoring::cargo;
 
 /// Programs to build with [`launch::BUILD`].
 #[derive(Clone, Copy, Default)]
@@ -54,14 +54,6 @@ pub(super) fn build(repo: &Repo, target: &Target<'_>, binaries: &[&str]) -> Resu
     }
     let messages = report(&output, target.what, binaries)?;
     binaries.iter().map(|binary| executable(&messages, binary)).collect()
-}
-
-/// Finds the path of a binary in cargo's JSON messages.
-pub(crate) fn executable(messages: &str, name: &str) -> Result<PathBuf> {
-    let messages = messages.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
-    let mut own = messages.filter(|message| message["target"]["name"] == name);
-    let path = own.find_map(|message| message["executable"].as_str().map(PathBuf::from));
-    path.with_context(|| format!("cargo did not report the path of {name}"))
 }
 
 /// Runs a cargo command, and shows its progress and its messages. Prints nothing if there is no work.
@@ -198,14 +190,6 @@ impl ProgressLine<'_> {
         if self.has_work && succeeded {
             say!("  Built {} in {}.", self.what, shown(now() - self.began));
         }
-    }
-}
-
-/// Formats a duration as "41 s" or "2 min 5 s".
-pub(super) fn shown(time: Duration) -> String {
-    match (time.as_secs() / 60, time.as_secs() % 60) {
-        (0, seconds) => format!("{seconds} s"),
-        (minutes, seconds) => format!("{minutes} min {seconds} s"),
     }
 }
 

@@ -1,12 +1,15 @@
 //! Asks a local node for its state, on a new connection each time.
 
-use std::net::Ipv4Addr;
+use std::net::{Ipv4Addr, SocketAddr, TcpStream};
 use std::time::Duration;
 
 use anyhow::Result;
 use client::Connection;
 pub(super) use client::info::{field, fields, subfield};
 pub(super) use client::{ErrorReply, Reply};
+
+/// The kernel completes a local connection at once, but Windows takes seconds to refuse one.
+const CONNECT_TIMEOUT: Duration = Duration::from_millis(25);
 
 const TIMEOUT: Duration = Duration::from_millis(500);
 
@@ -80,4 +83,15 @@ pub(super) fn lag(info: &str, port: u16) -> Option<&str> {
 /// The values of fields such as `db0` and `db1`.
 fn numbered<'a>(info: &'a str, prefix: &str) -> impl Iterator<Item = &'a str> {
     fields(info).filter_map(move |(name, value)| name.starts_with(prefix).then_some(value))
+}
+
+/// Whether a program accepts connections on this port.
+pub(crate) fn accepts(port: u16) -> bool {
+    TcpStream::connect_timeout(&SocketAddr::from(([127, 0, 0, 1], port)), CONNECT_TIMEOUT).is_ok()
+}
+
+/// The name and port of the first master in a sentinel's `INFO`.
+pub(crate) fn first_master(info: &str) -> Option<(&str, u16)> {
+    let value = |name| subfield(field(info, "master0")?, name);
+    Some((value("name")?, value("address")?.rsplit(':').next()?.parse().ok()?))
 }

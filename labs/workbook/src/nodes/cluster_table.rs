@@ -9,11 +9,11 @@ use std::collections::BTreeMap;
 use ::client::cluster_nodes::NodeLine;
 use colored::{Color, ColoredString, Colorize};
 
-use super::cluster_members::{self, SLOTS, View};
+use super::cluster_view::{self, SLOTS, View};
 use super::node_status::{self, Answer, NodeStatus, Unavailable};
 use super::shape::Node;
 use super::status_table::{self, StatusTable, padded};
-use super::{client, ports, replication_tree};
+use super::{client, replication_tree};
 
 /// The width of the slot bar in characters. It is halved in a narrow terminal.
 const BAR: usize = 64;
@@ -72,7 +72,7 @@ fn unlink_crashed_members(probes: &mut [Probe<'_>]) {
     let asked = Vec::from_iter(probes.iter().map(|one| one.node.port));
     let rows = probes.iter_mut().flat_map(|one| &mut one.view).flat_map(|view| &mut view.rows);
     for row in rows.filter(|row| row.address.starts_with("127.0.0.1:") && !asked.contains(&row.port)) {
-        row.connected = row.connected && ports::accepts(row.port);
+        row.connected = row.connected && client::accepts(row.port);
     }
 }
 
@@ -285,8 +285,8 @@ impl<'s> ClusterTable<'s> {
             };
             bar += &drawn.to_string();
         }
-        let owned = cluster_members::slots(&best.rows).len();
-        let healthy = cluster_members::slots(best.rows.iter().filter(|row| row.trouble().is_none())).len();
+        let owned = cluster_view::slots(&best.rows).len();
+        let healthy = cluster_view::slots(best.rows.iter().filter(|row| row.trouble().is_none())).len();
         let mut text = format!("{owned} of {SLOTS} assigned");
         if healthy < owned {
             text += &format!(", {} on unreachable masters", owned - healthy);

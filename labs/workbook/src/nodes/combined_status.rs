@@ -1,12 +1,11 @@
 //! Combines what the data nodes, sentinels and cluster members of a plan report into one picture.
 
-use super::cluster::{running, watchers_and_data};
+use super::discovery::{self, Server, exited, node_on, pid_on};
 use super::node_status::NodeStatus;
-use super::shape::{Node, Plan};
+use super::pid_files::running;
+use super::shape::{Node, Plan, watchers_and_data};
 use super::status_table::StatusTable;
-use super::{
-    cluster_table, discovery, exercise_calls, partition, ports, replication_tree, sentinels, storage,
-};
+use super::{client, cluster_table, exercise_calls, partition, replication_tree, sentinel_table, storage};
 use crate::repo::Repo;
 
 /// The nodes and their replication topology, with the servers in scratch folders that have joined them.
@@ -32,7 +31,7 @@ pub(super) fn probe(nodes: &[Node], running: impl Fn(&Node) -> Option<u32> + Syn
     let mut table =
         if members.is_empty() { StatusTable::default() } else { cluster_table::probe(&members, &running) };
     table.extend(replication_tree::probe(&data, &running));
-    table.extend(sentinels::probe(&watchers, &data, &running));
+    table.extend(sentinel_table::probe(&watchers, &data, &running));
     table
 }
 
@@ -48,7 +47,7 @@ fn port_conflicts(repo: &Repo, nodes: &[NodeStatus]) -> StatusTable {
     let mut table = StatusTable::default();
     for NodeStatus { node, .. } in nodes.iter().filter(|one| one.is_down()) {
         // The node itself may have been restarted since it was probed.
-        if ports::accepts(node.port) && discovery::process_of(repo, node).is_none() {
+        if client::accepts(node.port) && discovery::process_of(repo, node).is_none() {
             let conflict = other_listener(node);
             table.notes.push(format!("{} is down, but {conflict}. {STRAY_CONNECTIONS}", node.name));
             table.has_port_conflict = true;
@@ -70,5 +69,23 @@ pub(super) fn table(repo: &Repo, plan: &Plan) -> StatusTable {
         table.notes.push(String::new());
         table.notes.extend(partition::describe(&nodes, &plan.partition));
     }
+    table
+}
+
+/// Draws the servers, and those that have exited in the same folders.
+pub(crate) fn scratch_table(repo: &Repo, servers: &[Server]) -> StatusTable {
+    let (mut nodes, mut notes) = (Vec::new(), Vec::new());
+    for server in servers {
+        match server.node() {
+            Ok(node) => nodes.push(node),
+            Err(reason) => notes.push(format!("{} (process {}) {reason}.", server.name(), server.pid)),
+        }
+    }
+    let pid = |port| pid_on(servers, port);
+    let in_cluster = nodes.iter().any(|node| node.in_cluster);
+    nodes.extend(exited(repo, servers).into_iter().map(|port| Node { in_cluster, ..node_on(port, "") }));
+    nodes.sort_by_key(|node| node.port);
+    let mut table = probe(&nodes, |node| pid(node.port));
+    table.notes.extend(notes);
     table
 }

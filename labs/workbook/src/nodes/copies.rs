@@ -14,9 +14,10 @@ use std::{fs, thread};
 use anyhow::{Context, Result};
 use terminal::say;
 
+use super::folders::nodes_folder;
 use super::section_servers::SectionServers;
 use super::shape::Plan;
-use super::{cluster, discovery, nodes_folder, shell};
+use super::{discovery, pid_files, shell};
 use crate::repo::Repo;
 
 /// The folder of the copies, in the nodes' folder. Neither `down` nor new nodes touch it.
@@ -69,7 +70,7 @@ fn sources(repo: &Repo) -> Sources {
     };
 
     for node in Plan::load(repo).iter().flat_map(Plan::nodes) {
-        let pid = cluster::running(repo, &node);
+        let pid = pid_files::running(repo, &node);
         add(nodes_folder(repo).join(&node.name), Source { name: node.name, port: Some(node.port), pid });
     }
 

@@ -8,11 +8,14 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Result, ensure};
 
+use super::folders::SCRATCH_PREFIX;
 use super::section_servers::SectionServers;
 use super::shape::{BUS_PORT_OFFSET, Node, Plan};
-use super::status_table::StatusTable;
-use super::{SCRATCH_PREFIX, client, cluster, combined_status, ports, sentinels};
+use super::{client, pid_files};
 use crate::repo::{self, Repo};
+
+pub(crate) const NOTHING_RUNS: &str = "No node is running, and no server in a scratch folder.";
+pub(crate) const START_SOME: &str = "To start a cluster of six: cargo workbook cluster up --shape cluster";
 
 /// What `cluster status` shows, and `cluster kill` chooses from.
 pub(super) enum Subject {
@@ -26,7 +29,7 @@ pub(super) enum Subject {
 impl Subject {
     pub(super) fn find(repo: &Repo) -> Subject {
         match Plan::load(repo) {
-            Some(plan) if cluster::is_running(repo, &plan) => Subject::Plan(plan),
+            Some(plan) if pid_files::is_running(repo, &plan) => Subject::Plan(plan),
             plan => match (plan, servers(repo)) {
                 (Some(plan), servers) if servers.is_empty() => Subject::Plan(plan),
                 (None, servers) if servers.is_empty() && SectionServers::load(repo).is_none() => {
@@ -74,7 +77,7 @@ impl Server {
     }
 
     /// The node to draw. The error says why the server has no place in the topology.
-    fn node(&self) -> Result<Node> {
+    pub(crate) fn node(&self) -> Result<Node> {
         ensure!(!self.ports.is_empty(), "does not listen on 127.0.0.1");
         ensure!(!self.is_proxy(), "is a proxy");
         let port = self.ports[0];
@@ -82,14 +85,14 @@ impl Server {
         let info = client::ask(port, "INFO").unwrap_or_default();
         ensure!(client::field(&info, "sentinel_masters") != Some("0"), "monitors no master");
         Ok(Node {
-            watches: sentinels::first_master(&info).map(|(_, port)| port),
+            watches: client::first_master(&info).map(|(_, port)| port),
             in_cluster: self.ports.iter().any(|other| other - port == BUS_PORT_OFFSET),
             ..node_on(port, &self.program)
         })
     }
 }
 
-fn node_on(port: u16, program: &str) -> Node {
+pub(crate) fn node_on(port: u16, program: &str) -> Node {
     Node { name: port.to_string(), number: port, port, process_name: Some(program.into()), ..Node::default() }
 }
 
@@ -116,8 +119,8 @@ pub(super) fn servers(_: &Repo) -> Vec<Server> {
 /// The process of a plan's node, or that of a server in a scratch folder that has taken over its port.
 pub(super) fn process_of(repo: &Repo, node: &Node) -> Option<u32> {
     // Searching all processes is slow, so first check that anything listens.
-    let replacement = || ports::accepts(node.port).then(|| pid_on(&servers(repo), node.port))?;
-    cluster::running(repo, node).or_else(replacement)
+    let replacement = || client::accepts(node.port).then(|| pid_on(&servers(repo), node.port))?;
+    pid_files::running(repo, node).or_else(replacement)
 }
 
 /// The servers in scratch folders that have these client ports, as nodes.
@@ -141,24 +144,6 @@ pub(super) fn folders(servers: &[Server]) -> BTreeSet<&Path> {
     servers.iter().map(|server| server.folder.as_path()).collect()
 }
 
-/// Draws the servers, and those that have exited in the same folders.
-pub(super) fn table(repo: &Repo, servers: &[Server]) -> StatusTable {
-    let (mut nodes, mut notes) = (Vec::new(), Vec::new());
-    for server in servers {
-        match server.node() {
-            Ok(node) => nodes.push(node),
-            Err(reason) => notes.push(format!("{} (process {}) {reason}.", server.name(), server.pid)),
-        }
-    }
-    let pid = |port| pid_on(servers, port);
-    let in_cluster = nodes.iter().any(|node| node.in_cluster);
-    nodes.extend(exited(repo, servers).into_iter().map(|port| Node { in_cluster, ..node_on(port, "") }));
-    nodes.sort_by_key(|node| node.port);
-    let mut table = combined_status::probe(&nodes, |node| pid(node.port));
-    table.notes.extend(notes);
-    table
-}
-
 /// The ports of the servers that have exited.
 pub(super) fn exited(repo: &Repo, servers: &[Server]) -> BTreeSet<u16> {
     let mut exited = logged_ports(servers);
@@ -166,7 +151,7 @@ pub(super) fn exited(repo: &Repo, servers: &[Server]) -> BTreeSet<u16> {
         SectionServers::load(repo).iter().flat_map(|section| &section.servers).map(|server| server.port),
     );
     // A port that another program has taken over must not be reported as down.
-    exited.retain(|&port| pid_on(servers, port).is_none() && !ports::accepts(port));
+    exited.retain(|&port| pid_on(servers, port).is_none() && !client::accepts(port));
     exited
 }
 

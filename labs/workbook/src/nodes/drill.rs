@@ -40,16 +40,17 @@ use clap::Args;
 use lessons::programs::{self, Program};
 use terminal::say;
 
+use self::narration::{Narration, announce};
+use self::promises::{Attack, Hang, Target};
+use self::record::Record;
+use self::stages::Stage;
+use super::folders::nodes_folder;
 use super::mine::{self, Author};
 use super::programs::Programs;
 use super::shape::{FIRST_PORT, Plan, first_port};
-use super::{cluster, heartbeat, locks, log, nodes_folder, ports, process, shell};
+use super::{heartbeat, lifecycle, locks, log, pid_files, ports, process, shell};
 use crate::lab_name;
 use crate::repo::{Lab, Repo};
-use narration::{Narration, announce};
-use promises::{Attack, Hang, Target};
-use record::Record;
-use stages::Stage;
 
 /// Set by Ctrl-C and by termination signals.
 static INTERRUPTED: AtomicBool = AtomicBool::new(false);
@@ -182,21 +183,21 @@ fn run_subject(repo: &Repo, options: &Options) -> Result<bool> {
     }
     say!("{text}{}", verdict::render(&records, &targets, &failing, &nodes_folder(repo)));
     if passes && scope == Scope::All {
-        crate::evening::record_capstone(repo)?;
+        crate::evening_route::record_capstone(repo)?;
     }
     Ok(passes)
 }
 
 /// Gives the stages their ports. Stops nodes left over from this drill's last run.
 fn choose_ports(repo: &Repo, stages: &mut [Stage], requested: Option<u16>) -> Result<()> {
-    if let Some(running) = Plan::load(repo).filter(|plan| cluster::is_running(repo, plan)) {
+    if let Some(running) = Plan::load(repo).filter(|plan| pid_files::is_running(repo, plan)) {
         let healed = Plan { partition: Vec::new(), ..running };
         // The last run may have moved to other ports.
         let port = requested.unwrap_or(healed.port);
         if stages.iter().all(|stage| Plan { port, ..stage.plan.clone() } != healed) {
             bail!("{} is running. Stop it first: cargo workbook cluster down", healed.describe());
         }
-        cluster::down(repo);
+        lifecycle::down(repo);
     }
     let port = ports::choose(repo, requested, FIRST_PORT, |port| {
         stages.iter().flat_map(|stage| Plan { port, ..stage.plan.clone() }.nodes()).collect()
@@ -242,8 +243,8 @@ fn keep_nodes(
     }
 
     if is_interrupted() {
-        cluster::stop_all(repo, |_| ());
-    } else if Plan::load(repo).is_some_and(|plan| cluster::is_running(repo, &plan)) {
+        lifecycle::stop_all(repo, |_| ());
+    } else if Plan::load(repo).is_some_and(|plan| pid_files::is_running(repo, &plan)) {
         say!("\n  The nodes are still running. To stop them: cargo workbook cluster down");
         say!("  {}", log::POINTER);
     } else {
@@ -272,7 +273,7 @@ fn play_stages(
             break;
         }
         narration.detail("");
-        cluster::stop_all(repo, |line| narration.detail(line));
+        lifecycle::stop_all(repo, |line| narration.detail(line));
         if is_last || is_interrupted() {
             break;
         }

@@ -6,9 +6,10 @@ use std::fs;
 
 use colored::Colorize;
 
+use super::client;
+use super::folders::log_path;
 use super::shape::Node;
 use super::status_table::StatusTable;
-use super::{client, log_path};
 use crate::exercises;
 use crate::repo::Repo;
 
@@ -110,8 +111,8 @@ fn parse(info: &str) -> Vec<((u32, u32), u64)> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::shape::{Plan, Shape};
     use super::*;
+    use crate::nodes::shape::{Plan, Shape};
 
     #[test]
     fn the_summary_replaces_the_credit_and_keeps_the_rest_of_the_status() {

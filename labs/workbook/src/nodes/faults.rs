@@ -8,9 +8,10 @@ use super::node_status::{self, NodeStatus, Unavailable};
 use super::process::{self, Signal};
 use super::section_servers::SectionServers;
 use super::shape::{Node, Plan};
+use super::wait::{READY_TRIES, wait_until};
 use super::{
-    READY_TRIES, action_log, advice, client, cluster, combined_status, copies, locks, log, partition, ports,
-    status, wait_until,
+    action_log, advice, client, combined_status, copies, lifecycle, locks, log, partition, pid_files, ports,
+    status,
 };
 use crate::repo::Repo;
 
@@ -57,12 +58,12 @@ fn select(repo: &Repo, subject: &Subject, name: &str) -> Result<Victim> {
                 Ok(node) => node,
                 Err(error) => return server(&discovery::servers(repo), &name).ok_or(error),
             };
-            let pid = discovery::process_of(repo, &node).with_context(|| cluster::not_running(&node))?;
+            let pid = discovery::process_of(repo, &node).with_context(|| lifecycle::not_running(&node))?;
             Ok(Victim { name: node.name.clone(), pid, port: Some(node.port), node: Some(node) })
         }
         Subject::Scratch(servers) => {
             let port = match ROLES.contains(&name) {
-                true => first_with_role(&discovery::table(repo, servers).observations, name)?,
+                true => first_with_role(&combined_status::scratch_table(repo, servers).observations, name)?,
                 false => name.to_owned(),
             };
             server(servers, &port).with_context(|| {
@@ -75,7 +76,7 @@ fn select(repo: &Repo, subject: &Subject, name: &str) -> Result<Victim> {
 
 fn crash(repo: &Repo, Victim { pid, node, .. }: &Victim) -> Result<()> {
     if let Some(node) = node {
-        return cluster::crash_process(repo, node, *pid);
+        return lifecycle::crash_process(repo, node, *pid);
     }
     process::signal(*pid, Signal::Kill)?;
     wait_until(READY_TRIES, || discovery::servers(repo).iter().all(|other| other.pid != *pid));
@@ -95,7 +96,7 @@ fn report(repo: &Repo, Victim { name, pid, port, node }: &Victim) {
 
     // A process that has just exited may hold its sockets a moment longer.
     if let Some(node) = node
-        && !wait_until(ports::RELEASE_POLLS, || !ports::accepts(node.port))
+        && !wait_until(ports::RELEASE_POLLS, || !client::accepts(node.port))
     {
         say!(
             "  Meanwhile, {}. {}",
@@ -140,7 +141,7 @@ fn first_with_role(nodes: &[NodeStatus], wanted: &str) -> Result<String> {
 pub(super) fn cut(repo: &Repo, groups: &[String]) -> Result<()> {
     let mut plan = saved_plan(repo)?;
     plan.partition = partition::sides(&plan, groups, |name| plan.find(&resolve_role(repo, &plan, name)?))?;
-    let is_by_hand = |node: &Node| cluster::started(repo, node) != discovery::process_of(repo, node);
+    let is_by_hand = |node: &Node| pid_files::started(repo, node) != discovery::process_of(repo, node);
     if let Some(Node { name, .. }) = plan.nodes().into_iter().find(is_by_hand) {
         bail!(
             "{name} was started by hand, and a partition needs a setting of `up`. To restart it:\n      \
@@ -181,7 +182,7 @@ fn apply(repo: &Repo, plan: &Plan) -> Result<()> {
 pub(super) fn reachable_nodes(repo: &Repo, plan: &Plan) -> Result<Vec<Node>> {
     const UNCHANGED: &str = "nothing was changed, because every running node must answer.";
     let nodes = Vec::from_iter(
-        plan.nodes().into_iter().filter_map(|node| Some((cluster::started(repo, &node)?, node))),
+        plan.nodes().into_iter().filter_map(|node| Some((pid_files::started(repo, &node)?, node))),
     );
     for (pid, Node { name, port, .. }) in nodes.iter().filter(|(_, node)| !node.is_redis) {
         ensure!(!process::is_suspended(*pid), "{UNCHANGED}\n  {name} is suspended. {}", advice::NEXT_STEP);
@@ -202,6 +203,6 @@ pub(super) fn reachable_nodes(repo: &Repo, plan: &Plan) -> Result<Vec<Node>> {
 /// The plan for `partition` and `heal`, which need a setting that `up` gives its nodes.
 fn saved_plan(repo: &Repo) -> Result<Plan> {
     Plan::load(repo).with_context(|| {
-        format!("this needs nodes of `cluster up`, and none is running.\n  {}", status::START_SOME)
+        format!("this needs nodes of `cluster up`, and none is running.\n  {}", discovery::START_SOME)
     })
 }

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use terminal::say;
 
-use super::{build_progress, now};
+use super::wait::{self, now};
 
 /// How many seconds may pass without output.
 const MAX_QUIET_SECONDS: u32 = 12;
@@ -25,7 +25,7 @@ pub(super) fn postpone() {
 /// Runs `work` with a heartbeat.
 pub(super) fn during<T>(work: impl FnOnce() -> T) -> T {
     let began = now();
-    let beat = || say!("    (still running, after {})", build_progress::shown(now() - began));
+    let beat = || say!("    (still running, after {})", wait::shown(now() - began));
     with_ticks(Duration::from_secs(1), beat, work)
 }
 

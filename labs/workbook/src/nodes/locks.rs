@@ -9,7 +9,8 @@ use std::path::Path;
 use anyhow::{Context, Result};
 use terminal::say;
 
-use super::{nodes_folder, wait_until};
+use super::folders::nodes_folder;
+use super::wait::wait_until;
 use crate::repo::Repo;
 
 const NODES: &str = "nodes.lock";

@@ -7,11 +7,12 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, ensure};
 use clap::Args;
 use flate2::bufread::MultiGzDecoder;
-use workbook::log::{self, Account, Change, Layout, Reader, Seen, YOU};
 
+use super::folders::{TEST_FOLDER, log_path, nodes_folder};
 use super::shape::{Node, Plan};
-use super::{TEST_FOLDER, action_log, log_path, nodes_folder, status};
+use super::{action_log, discovery};
 use crate::repo::{self, Repo};
+use workbook::log::{self, Account, Change, Layout, Reader, Seen, YOU};
 
 /// The line with which other commands point here.
 pub(super) const POINTER: &str = "To see what happened: cargo workbook cluster log";
@@ -42,7 +43,7 @@ pub(crate) fn run(options: &Options) -> Result<()> {
         ensure!(
             !logs.is_empty(),
             "no node has run here yet, and no file is named.\n  {}",
-            status::START_SOME
+            discovery::START_SOME
         );
         read_own(&repo, &logs, &mut reader)?;
     }
@@ -118,7 +119,9 @@ fn own_logs(repo: &Repo) -> Vec<PathBuf> {
     if let Some(began) = began.filter(|_| std::env::var_os(TEST_FOLDER).is_none()) {
         let entries = |folder: &Path| repo::sorted_entries(folder).unwrap_or_default();
         let is_scratch = |folder: &PathBuf| {
-            folder.file_name().is_some_and(|name| name.to_string_lossy().starts_with(super::SCRATCH_PREFIX))
+            folder
+                .file_name()
+                .is_some_and(|name| name.to_string_lossy().starts_with(super::folders::SCRATCH_PREFIX))
         };
         let is_current = |file: &PathBuf| {
             file.extension().is_some_and(|ending| ending == "log")

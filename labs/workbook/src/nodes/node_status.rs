@@ -1,6 +1,8 @@
 //! What one node has answered to `cluster status`, or why it has not.
 
-use super::cluster_members::View;
+use ::client::cluster_nodes::NodeLine;
+
+use super::cluster_view::View;
 use super::shape::Node;
 use super::{client, process};
 
@@ -140,4 +142,9 @@ pub(super) fn names(nodes: &[&NodeStatus]) -> String {
 /// The nodes' names, followed by the singular or plural form of a verb.
 pub(super) fn clause(nodes: &[&NodeStatus], singular: &str, plural: &str) -> String {
     format!("{} {}", names(nodes), if nodes.len() == 1 { singular } else { plural })
+}
+
+/// The members in this view that are not among these nodes, such as those that the reader has added.
+pub(crate) fn other_members<'a>(view: &'a View, nodes: &[NodeStatus]) -> Vec<&'a NodeLine> {
+    view.rows.iter().filter(|row| nodes.iter().all(|one| one.node.port != row.port)).collect()
 }

@@ -6,14 +6,14 @@
 mod holders;
 
 use std::collections::BTreeSet;
-use std::net::{SocketAddr, TcpListener, TcpStream};
-use std::time::Duration;
+use std::net::TcpListener;
 
 use anyhow::{Result, bail};
 use terminal::say;
 
+use super::client::accepts;
 use super::shape::{Node, Plan};
-use super::wait_until;
+use super::wait::wait_until;
 use crate::repo::Repo;
 
 /// The book's default port.
@@ -24,9 +24,6 @@ const SPARE_PORT: u16 = 7400;
 
 /// How many alternative ports to try: in steps of 1 for the book, and of 10 for the nodes.
 const TRIES: u16 = 50;
-
-/// The kernel completes a local connection at once, but Windows takes seconds to refuse one.
-const CONNECT_TIMEOUT: Duration = Duration::from_millis(25);
 
 /// How many poll intervals to wait for ports, because a process that has just exited may still hold them.
 pub(super) const RELEASE_POLLS: u32 = 4;
@@ -49,11 +46,6 @@ fn state(port: u16) -> State {
         Ok(()) if accepts(port) => State::Shared,
         Ok(()) => State::Free,
     }
-}
-
-/// Whether a program accepts connections on this port.
-pub(super) fn accepts(port: u16) -> bool {
-    TcpStream::connect_timeout(&SocketAddr::from(([127, 0, 0, 1], port)), CONNECT_TIMEOUT).is_ok()
 }
 
 fn is_free(port: u16) -> bool {

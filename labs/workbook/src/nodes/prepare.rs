@@ -6,9 +6,9 @@ use terminal::say;
 
 use super::build_progress::follow;
 use super::{book_server, programs};
+use crate::cargo::cargo;
 use crate::rebuild;
 use crate::repo::{Lab, Repo};
-use crate::scoring::cargo;
 
 /// Prepares these labs, or by default those on the main path.
 pub(crate) fn prepare(repo: &Repo, labs: &[u32]) -> Result<()> {

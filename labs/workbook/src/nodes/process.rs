@@ -8,9 +8,11 @@ use std::path::Path;
 use std::process::Command;
 
 use anyhow::{Context, Result};
-pub(super) use search::*;
 
-use super::EXIT_WITH_PARENT;
+pub(super) use self::search::*;
+
+/// If this variable is set, a node, a client or this program exits when its standard input closes.
+pub(crate) const EXIT_WITH_PARENT: &str = "HA_EXIT_WITH_PARENT";
 
 /// The variables from which `ha-cli`, `redis-cli` or `valkey-cli` takes a password.
 pub(super) const PASSWORD_VARIABLES: [&str; 2] = ["REDISCLI_AUTH", "VALKEYCLI_AUTH"];
@@ -72,7 +74,7 @@ pub(super) fn is_ours(pid: u32, log: &Path) -> bool {
 }
 
 /// A server process, and the names under which it may be a node.
-pub(super) struct Candidate {
+pub(crate) struct Candidate {
     pub(super) pid: u32,
     /// The names of its log, without the extension, and of its working directory.
     pub(super) names: Vec<String>,

@@ -13,8 +13,9 @@ use anyhow::{Context, Result, anyhow, bail, ensure};
 use terminal::say;
 
 use super::build_progress::{Target, build, locked_binary_advice};
+use super::folders::nodes_folder;
 use super::shape::Node;
-use super::{locks, mine, nodes_folder, shell};
+use super::{locks, mine, shell};
 use crate::lab_copies::Purpose;
 use crate::repo::{self, Lab, Repo};
 
@@ -41,7 +42,7 @@ pub(super) fn client_name(repo: &Repo) -> String {
 
 /// The paths of the programs. Those that are not needed are `None`.
 #[derive(Clone, Default)]
-pub(super) struct Programs {
+pub(crate) struct Programs {
     redis: Option<PathBuf>,
     reference: Option<PathBuf>,
     /// The server with the learner's layers and the known mistakes.

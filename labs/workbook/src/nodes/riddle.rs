@@ -1,19 +1,16 @@
 //! `cargo workbook riddle N`: running nodes that break one promise of a chapter. The user finds out which.
 
-use std::fs;
 use std::hash::{BuildHasher, RandomState};
-use std::path::PathBuf;
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, bail};
 use clap::Args;
 use colored::Colorize;
-use core_types::Rng;
-use serde::{Deserialize, Serialize};
 use terminal::say;
 
+use super::riddles::{Riddle, candidates, latest_path};
 use super::shape::{FIRST_PORT, Plan, Shape, UpOptions, first_port};
-use super::without::{self, Missing, Without};
-use super::{cluster, locks, nodes_folder, ports};
+use super::without::{Missing, Without, plain};
+use super::{cluster, lifecycle, locks, pid_files, ports};
 use crate::repo::{self, Repo};
 
 /// The options of `riddle`.
@@ -36,69 +33,8 @@ pub(crate) struct Options {
     port: Option<u16>,
 }
 
-/// One riddle. Its chapter and number determine the answer.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(crate) struct Riddle {
-    pub(super) chapter: u32,
-    pub(super) number: u32,
-}
-
-impl Riddle {
-    pub(super) fn answer(self, repo: &Repo) -> Result<Missing> {
-        let mut candidates = candidates(repo, self.chapter)?;
-        Ok(candidates.swap_remove(self.answer_index(candidates.len())))
-    }
-
-    /// The answer's index among this many candidates.
-    fn answer_index(self, candidates: usize) -> usize {
-        Rng::new(u64::from(self.chapter) << 32 | u64::from(self.number)).below(candidates as u64) as usize
-    }
-
-    /// The first riddle, from this one on, whose answer differs from that of `last`.
-    fn unlike(self, last: Option<Riddle>, candidates: usize) -> Riddle {
-        let taken = last.map(|last| last.answer_index(candidates));
-        let mut riddles = (self.number..).take(100).map(|number| Riddle { number, ..self });
-        riddles.find(|riddle| Some(riddle.answer_index(candidates)) != taken).unwrap_or(self)
-    }
-
-    /// The chapter's latest riddle, and its first node's port. It can still be answered after its nodes were
-    /// stopped.
-    fn latest(repo: &Repo, chapter: u32) -> Option<(Riddle, u16)> {
-        let text = fs::read_to_string(latest_path(repo, chapter)).ok()?;
-        let mut words = text.split_whitespace();
-        let number = words.next()?.parse().ok()?;
-        // Earlier releases stored only the number.
-        let port = words.next().map_or(Some(FIRST_PORT), |port| first_port(port).ok())?;
-        Some((Riddle { chapter, number }, port))
-    }
-
-    /// The command that starts this riddle on the same ports, so that printed commands reach its nodes.
-    fn command_at(self, port: u16) -> String {
-        Plan { without: Some(Without::Riddle(self)), port, ..Plan::default() }.command()
-    }
-
-    pub(super) fn command(self) -> String {
-        format!("cargo workbook riddle {} --number {}", self.chapter, self.number)
-    }
-}
-
 fn is_riddle(plan: &Plan) -> bool {
     matches!(plan.without, Some(Without::Riddle(_)))
-}
-
-fn latest_path(repo: &Repo, chapter: u32) -> PathBuf {
-    nodes_folder(repo).join(format!("riddle-{chapter}"))
-}
-
-/// The promises of a chapter that commands in a terminal can test.
-fn candidates(repo: &Repo, chapter: u32) -> Result<Vec<Missing>> {
-    let mut all = if repo.lab(chapter).is_ok() { without::of_chapter(repo, chapter)? } else { Vec::new() };
-    all.retain(|missing| missing.recipe().is_some());
-    ensure!(
-        !all.is_empty(),
-        "chapter {chapter} has no riddle. Chapters 1 to 9 have one: cargo workbook riddle 5"
-    );
-    Ok(all)
 }
 
 /// Starts a riddle, or checks a guess. Returns false if the guess is wrong.
@@ -133,7 +69,7 @@ pub(crate) fn run(repo: &Repo, options: &Options) -> Result<bool> {
         say!("  But you are close: the missing promise makes it look broken. Try a simpler failure.\n");
     } else {
         say!("  This experiment shows it on fresh nodes:\n\n      {}", riddle.command_at(port));
-        named.print_experiment(repo, port);
+        cluster::print_experiment(repo, named, port);
     }
     if is_right {
         say!("  See the consequences:    the book, {}", answer.address(repo)?);
@@ -152,10 +88,10 @@ fn start(repo: &Repo, riddle: Riddle, requested: Option<u16>) -> Result<u16> {
     let mut preferred = FIRST_PORT;
     match Plan::load(repo) {
         Some(earlier) if is_riddle(&earlier) => {
-            cluster::down(repo);
+            lifecycle::down(repo);
             preferred = earlier.port;
         }
-        Some(other) if cluster::is_running(repo, &other) => {
+        Some(other) if pid_files::is_running(repo, &other) => {
             bail!("{} is running. Stop it first: cargo workbook cluster down", other.describe())
         }
         _ => {}
@@ -202,44 +138,4 @@ fn guessed<'a>(guess: &str, candidates: &'a [Missing]) -> Result<&'a Missing> {
             lettered().map(|(letter, one)| format!("\n       {letter}  {}", one.name())).collect();
         format!("{guess:?} is not among the promises of this riddle. Give one of these letters:\n{lines}")
     })
-}
-
-/// Strips emphasis and link targets from a sentence of Markdown.
-pub(super) fn plain(markdown: &str) -> String {
-    let mut parts = markdown.split("](");
-    let first = parts.next().unwrap_or_default();
-    let rest: String = parts.map(|part| part.split_once(')').map_or(part, |(_, text)| text)).collect();
-    format!("{first}{rest}").replace(['*', '`', '['], "")
-}
-
-#[cfg(test)]
-mod tests {
-    use std::collections::BTreeSet;
-
-    use super::*;
-
-    #[test]
-    fn riddles_cover_every_answer_without_immediate_repeats() {
-        let repo = Repo::find().expect("the repository");
-        for chapter in 1..=9 {
-            let count = candidates(&repo, chapter).expect("a riddle").len();
-            // The number of candidates decides the answers to numbered riddles, which teachers hand out.
-            assert_eq!(count, [4, 4, 5, 5, 4, 3, 4, 4, 3][chapter as usize - 1]);
-            let riddles = || (100..150).map(|number| Riddle { chapter, number });
-            assert_eq!(
-                riddles().map(|riddle| riddle.answer_index(count)).collect::<BTreeSet<_>>().len(),
-                count
-            );
-            assert!(
-                riddles().all(
-                    |last| last.unlike(Some(last), count).answer_index(count) != last.answer_index(count)
-                )
-            );
-        }
-    }
-
-    #[test]
-    fn markdown_becomes_plain_text() {
-        assert_eq!(plain("A **relay** [stops](#life) (`PING`)."), "A relay stops (PING).");
-    }
 }

@@ -7,20 +7,18 @@ pub(super) mod restart;
 pub(super) mod servers;
 mod setup;
 
-use std::env;
-use std::fs;
 use std::io::{self, ErrorKind, IsTerminal, Write};
 use std::os::fd::AsFd;
 use std::path::{Path, PathBuf};
+use std::{env, fs};
 
 use anyhow::{Context, Result, bail, ensure};
 use sessions::Group;
 use terminal::say;
 
+use super::folders::SCRATCH_PREFIX;
 use super::shape::{Node, Plan, Shape};
-use super::{
-    SCRATCH_PREFIX, action_log, cluster, discovery, locks, ports, process, programs, shell, status, storage,
-};
+use super::{action_log, discovery, lifecycle, locks, ports, process, programs, shell, status, storage};
 use crate::repo::Repo;
 
 /// Prints the commands for the shell. `section` names a group of blocks, whose set-up is run first. With
@@ -129,7 +127,7 @@ fn search_path(repo: &Repo) -> Result<PathBuf> {
 }
 
 fn stop_nodes(repo: &Repo) {
-    match (Plan::load(repo), cluster::stop_all(repo, |_| ())) {
+    match (Plan::load(repo), lifecycle::stop_all(repo, |_| ())) {
         (None, 0) => return,
         (Some(_), 0) => {}
         (Some(plan), _) => say!("  Stopped a {}. To start it again: {}", plan.shape.label(), plan.command()),

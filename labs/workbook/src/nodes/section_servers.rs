@@ -6,7 +6,8 @@ use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
-use super::{discovery, nodes_folder};
+use super::discovery;
+use super::folders::nodes_folder;
 use crate::repo::Repo;
 
 /// The current section, from its first line until its servers are stopped.

@@ -6,7 +6,7 @@ mod plan;
 
 use anyhow::{Context, Result};
 use clap::ValueEnum;
-pub(crate) use node::Node;
+pub(crate) use node::{Node, watchers_and_data};
 pub(crate) use options::UpOptions;
 pub(crate) use plan::Plan;
 use serde::{Deserialize, Serialize};

@@ -6,12 +6,12 @@
 //! (`HA_EXIT_WITH_PARENT`), and the operating system closes the pipe even if this process is killed. The
 //! book's server has no such setting, so it runs under [`supervise`], which stops it when the pipe closes.
 
-use std::fs::File;
+use std::env;
+use std::fs::{self, File};
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
 use std::time::Duration;
-use std::{env, fs};
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use clap::Args;
@@ -20,13 +20,14 @@ use terminal::say;
 
 use super::book_server::{self, BookServer, ENGLISH};
 use super::build_ahead::BuildAhead;
+use super::folders::{log_path, nodes_folder};
+use super::lifecycle::{self, command, wait_until_ready};
+use super::process::EXIT_WITH_PARENT;
 use super::programs::{self, Programs};
 use super::section_servers::SectionServers;
 use super::shape::{Node, Plan, Shape, UpOptions};
-use super::{
-    EXIT_WITH_PARENT, advice, cluster, command, discovery, locks, log_path, log_tail, nodes_folder, ports,
-    send_at_end_of_input, storage, wait_until, wait_until_ready,
-};
+use super::wait::{send_at_end_of_input, wait_until};
+use super::{advice, discovery, locks, log_tail, pid_files, ports, storage};
 use crate::repo::Repo;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
@@ -108,7 +109,7 @@ pub(crate) fn start(repo: &Repo, options: &Options) -> Result<()> {
     // Also stop the nodes that `cluster up` has started meanwhile. If ours never ran, however, all nodes
     // belong to another command. A drill stops its own.
     if has_nodes && !locks::is_drill_running(repo) {
-        cluster::down(repo);
+        lifecycle::down(repo);
     }
     // The reader may be in the middle of a section in another terminal.
     if !discovery::servers(repo).is_empty() {
@@ -172,9 +173,10 @@ fn serve(
 fn start_nodes(repo: &Repo, plan: &Plan) -> Result<Processes> {
     // All nodes of a workbook share one folder and one saved plan, even on different ports.
     ensure!(!locks::is_drill_running(repo), "a drill is running. Wait until it ends.");
-    if let Some(running) = Plan::load(repo).filter(|plan| cluster::is_running(repo, plan)) {
+    if let Some(running) = Plan::load(repo).filter(|plan| pid_files::is_running(repo, plan)) {
         let nodes = running.nodes();
-        let pids = nodes.iter().filter_map(|node| Some((node.name.as_str(), cluster::running(repo, node)?)));
+        let pids =
+            nodes.iter().filter_map(|node| Some((node.name.as_str(), pid_files::running(repo, node)?)));
         if let Some(resume) = advice::resume(pids) {
             bail!(
                 "{} exists already.\n  {resume}\n  To stop all nodes instead: cargo workbook cluster down",
@@ -195,7 +197,7 @@ fn start_nodes(repo: &Repo, plan: &Plan) -> Result<Processes> {
     // Save the plan, so that the other commands find these nodes.
     plan.save(repo)?;
     SectionServers::forget_if_stopped(repo);
-    cluster::forget_logs(repo, &nodes);
+    lifecycle::forget_logs(repo, &nodes);
     spawn_nodes(repo, &programs, &nodes).inspect_err(|_| {
         // A later `cluster up` must not resume a cluster that was only half created.
         nodes.iter().for_each(|node| storage::delete(repo, node));
@@ -216,10 +218,10 @@ fn spawn_nodes(repo: &Repo, programs: &Programs, nodes: &[Node]) -> Result<Proce
         let log = log_path(repo, node);
         processes.0.push(Process { name: node.name.clone(), child, log, is_node: true });
         let process = processes.0.last_mut().context("just pushed")?;
-        cluster::write_pid_file(repo, node, process.child.id())?;
+        pid_files::write_pid_file(repo, node, process.child.id())?;
         wait_until_ready(repo, node, &mut process.child)?;
     }
-    cluster::wait_for_discovery(repo, programs, nodes)?;
+    lifecycle::wait_for_discovery(repo, programs, nodes)?;
     Ok(processes)
 }
 

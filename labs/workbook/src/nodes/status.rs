@@ -2,19 +2,16 @@
 
 use anyhow::Result;
 
-use super::availability::{Availability, Refusal};
-use super::discovery::{self, Server, Subject};
+use super::availability::{self, Availability, Refusal};
+use super::discovery::{self, NOTHING_RUNS, START_SOME, Server, Subject};
+use super::folders::nodes_folder;
 use super::node_status::NodeStatus;
 use super::shape::Plan;
 use super::status_table::StatusTable;
 use super::{
-    advice, availability, cluster, combined_status, exercise_calls, log, nodes_folder, programs, sentinels,
-    shell, storage, watch,
+    advice, combined_status, exercise_calls, log, pid_files, programs, sentinels, shell, storage, watch,
 };
 use crate::repo::Repo;
-
-pub(super) const NOTHING_RUNS: &str = "No node is running, and no server in a scratch folder.";
-pub(super) const START_SOME: &str = "To start a cluster of six: cargo workbook cluster up --shape cluster";
 
 /// Prints the status once, within the terminal's height.
 pub(super) fn status(repo: &Repo) {
@@ -59,7 +56,7 @@ fn table(
 ) -> StatusTable {
     let mut table = match subject {
         Subject::Plan(plan) => combined_status::table(repo, plan),
-        Subject::Scratch(servers) => discovery::table(repo, servers),
+        Subject::Scratch(servers) => combined_status::scratch_table(repo, servers),
         Subject::Nothing => {
             StatusTable { notes: without_servers(repo).map(String::from).into(), ..StatusTable::default() }
         }
@@ -76,7 +73,7 @@ fn table(
 
 /// Why there is nothing to draw, and what to do about it.
 pub(super) fn without_servers(repo: &Repo) -> [&'static str; 2] {
-    if cluster::orphans(repo).is_empty() {
+    if pid_files::orphans(repo).is_empty() {
         [NOTHING_RUNS, START_SOME]
     } else {
         ["Nodes are running, but their ports are unknown.", "To stop them: cargo workbook cluster down"]
@@ -159,10 +156,10 @@ fn layout(table: StatusTable, footer: &str, columns: Option<usize>, rows: Option
 
 #[cfg(test)]
 mod tests {
-    use super::super::node_status::Answer;
-    use super::super::shape::Shape;
-    use super::super::status_table::Row;
     use super::*;
+    use crate::nodes::node_status::Answer;
+    use crate::nodes::shape::Shape;
+    use crate::nodes::status_table::Row;
 
     fn status_of(nodes: usize, notes: usize, columns: Option<usize>, rows: Option<usize>) -> String {
         let details = vec!["0 keys, offset 14, link up, in sync, lag 0 s".to_string(); 2];

@@ -5,7 +5,7 @@ use super::node_status::NodeStatus;
 
 /// The nodes at one moment.
 #[derive(Debug, Default)]
-pub(super) struct StatusTable {
+pub(crate) struct StatusTable {
     /// The lines above the rows.
     pub(super) headline: Vec<String>,
     pub(super) rows: Vec<Row>,

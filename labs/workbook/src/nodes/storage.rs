@@ -6,8 +6,9 @@ use std::{fs, io};
 
 use terminal::say;
 
+use super::folders::nodes_folder;
+use super::sentinels;
 use super::shape::{Node, Plan};
-use super::{nodes_folder, sentinels};
 use crate::repo::Repo;
 
 /// A durable node's configuration, in its directory.

@@ -9,9 +9,8 @@ use lessons::terminal_experiments::{self, Recipe, TerminalExperiment};
 use serde::{Deserialize, Serialize};
 use terminal::say;
 
-use super::riddle::Riddle;
-use super::shape::{Plan, Shape};
-use super::{nodes_folder, programs, shell};
+use super::riddles::Riddle;
+use super::shape::Shape;
 use crate::exercises;
 use crate::repo::Repo;
 
@@ -66,11 +65,11 @@ impl Without {
 }
 
 /// A promise, with everything needed to remove it from real processes.
-pub(super) struct Missing {
+pub(crate) struct Missing {
     pub(super) chapter: u32,
     pub(super) promise: Promise,
     /// The promise's experiment that has a recipe.
-    experiment: Option<TerminalExperiment>,
+    pub(crate) experiment: Option<TerminalExperiment>,
 }
 
 impl Missing {
@@ -130,18 +129,6 @@ impl Missing {
             mistakes => mistakes.iter().find_map(keeper),
         }
     }
-
-    /// Prints the commands that show whether freshly started nodes keep the promise.
-    pub(super) fn print_experiment(&self, repo: &Repo, port: u16) {
-        let Some((experiment, recipe)) = self.experiment.as_ref().zip(self.recipe()) else { return };
-        let plan = Plan { shape: Shape::of_chapter(self.chapter), port, ..Plan::default() };
-        let (client, logs) = (programs::client_name(repo), shell::path(repo, &nodes_folder(repo)));
-        for command in recipe.commands(&experiment.steps, |name| Some(plan.find(name).ok()?.port)) {
-            println!("      {}", command.replace("target/cluster", &logs).replace("ha-cli", &client));
-        }
-        say!("\n  With the promise:  {}", recipe.with.says);
-        say!("  Without it:        {}\n", recipe.without.says);
-    }
 }
 
 /// The ID in a heading such as `## Run it {#run-it}`.
@@ -170,14 +157,6 @@ pub(super) fn of_chapter(repo: &Repo, chapter: u32) -> Result<Vec<Missing>> {
 fn all(repo: &Repo) -> Result<Vec<Missing>> {
     let chapters = repo.labs.iter().map(|lab| of_chapter(repo, lab.id));
     Ok(chapters.collect::<Result<Vec<_>, _>>()?.into_iter().flatten().collect())
-}
-
-/// The names of all known mistakes that remove a promise, in a page or in a terminal.
-pub(crate) fn mistakes(repo: &Repo) -> Result<Vec<String>> {
-    Ok(all(repo)?
-        .iter()
-        .flat_map(|missing| [missing.mistakes(), &missing.promise.mistakes].concat())
-        .collect())
 }
 
 /// Finds a promise by name. If two chapters have it, chooses by `shape`, then by `mine`, then by book order.
@@ -218,6 +197,14 @@ fn unknown<'a>(typed: &str, all: impl Iterator<Item = &'a Missing>) -> String {
     };
     let lines: String = if like.is_empty() { rest } else { like }.into_iter().map(line).collect();
     format!("there is no promise {typed:?}. Choose one of these:\n{lines}")
+}
+
+/// Strips emphasis and link targets from a sentence of Markdown.
+pub(crate) fn plain(markdown: &str) -> String {
+    let mut parts = markdown.split("](");
+    let first = parts.next().unwrap_or_default();
+    let rest: String = parts.map(|part| part.split_once(')').map_or(part, |(_, text)| text)).collect();
+    format!("{first}{rest}").replace(['*', '`', '['], "")
 }
 
 #[cfg(test)]
@@ -276,5 +263,10 @@ mod tests {
             let error = chapter(name, shape, &[]).expect_err(name).to_string();
             assert!(error.contains(expected), "{error}");
         }
+    }
+
+    #[test]
+    fn markdown_becomes_plain_text() {
+        assert_eq!(plain("A **relay** [stops](#life) (`PING`)."), "A relay stops (PING).");
     }
 }

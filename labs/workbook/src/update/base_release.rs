@@ -8,9 +8,9 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 
-use super::Release;
 use super::file_tree::{File, FileTree};
 use super::git::Git;
+use super::newest_release::Release;
 use super::plan::Read;
 use super::releases::{Base, FOLDER, Releases, checksum};
 use crate::{backup, repo};

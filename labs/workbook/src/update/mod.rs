@@ -15,53 +15,44 @@ pub(crate) mod imports;
 mod line_merge;
 mod merge;
 mod new;
+pub(crate) mod newest_release;
 pub(crate) mod plan;
 pub(crate) mod releases;
+pub(crate) mod sealing;
 #[cfg(test)]
 mod tests;
 
 use std::path::Path;
 
-use anyhow::{Context, Result};
+use anyhow::Result;
 use colored::Colorize;
-pub(crate) use new::{new, repair_handout};
 use terminal::say;
 
 use self::backups::Backup;
-use self::file_tree::FileTree;
 use self::git::Git;
+pub(crate) use self::new::{new, repair_handout};
+use self::newest_release::{Release, newest};
 use self::plan::Plan;
 use self::releases::{Base, Releases};
 use crate::handout::Handout;
-use crate::nodes::programs;
 use crate::progress::Progress;
 use crate::repo::{self, Repo};
 
-/// How to update without a remote.
-const INSTALL: &str = "The latest `workbook` program includes the latest release: run `cargo install --git \
-                       URL workbook` without `--debug`, and then `workbook update` in this folder";
-
-/// An available release.
-struct Release {
-    tree: FileTree,
-    /// The release's commit, if it was fetched with git.
-    commit: Option<String>,
-    /// The message for a copy that is up to date. It says where we looked, and where a newer release may be.
-    up_to_date: String,
-}
+/// Rebuilds the programs that were built from the old files.
+type Rebuild = fn(&Repo) -> Result<()>;
 
 /// Updates the copy to the newest release. With `check`, only reports what would happen.
-pub(crate) fn update(repo: &Repo, check: bool) -> Result<()> {
+pub(crate) fn update(repo: &Repo, check: bool, rebuild: Rebuild) -> Result<()> {
     let git = Git::of(&repo.root);
     if let Some(git) = &git {
         git.require_idle()?;
     }
     let _lock = if check { None } else { Some(backups::lock(repo)?) };
     let release = newest(git.as_ref(), &repo.root)?;
-    update_to(repo, git.as_ref(), &release, check)
+    update_to(repo, git.as_ref(), &release, check, rebuild)
 }
 
-fn update_to(repo: &Repo, git: Option<&Git>, release: &Release, check: bool) -> Result<()> {
+fn update_to(repo: &Repo, git: Option<&Git>, release: &Release, check: bool, rebuild: Rebuild) -> Result<()> {
     let unfinished = Backup::unfinished(repo)?;
     let read = |path: &Path| match &unfinished {
         Some((copies, _)) => copies.read(path),
@@ -115,46 +106,12 @@ fn update_to(repo: &Repo, git: Option<&Git>, release: &Release, check: bool) -> 
     if let Some(folder) = copies.finish()? {
         say!("  {}   your old files are backed up in {}", "Backup".bold(), repo::here().show(folder));
     }
-    if let Err(error) = programs::refresh_reference(repo) {
+    if let Err(error) = rebuild(repo) {
         let folder = repo::here().show("target/bin");
         say!("  {}     {folder} still has the old programs, because {error:#}", "Note".bold());
     }
     say!("  {}     cargo workbook\n", "Next".bold());
     Ok(())
-}
-
-/// The newest release: fetched with git if there is a remote, or else the one embedded in this program.
-fn newest(git: Option<&Git>, root: &Path) -> Result<Release> {
-    let carried = embedded_release::tree()?;
-    if let Some((git, remote)) = git.and_then(|git| Some((git, git.remote()?))) {
-        let commit = git.fetch(&remote)?;
-        let tree = git.tree(&commit)?;
-        // The remote may be the learner's own fork, which is never updated.
-        let is_behind =
-            |carried: &FileTree| anyhow::Ok(Releases::of(carried)?.is_after(&Releases::of(&tree)?));
-        if !carried.as_ref().map(is_behind).transpose()?.unwrap_or(false) {
-            let mut up_to_date = format!("{} has no new commits.", git.describe(&remote));
-            if remote != "upstream" {
-                up_to_date += " If that is your own fork, add the workbook's repository and update again: \
-                               git remote add upstream URL";
-            }
-            return Ok(Release { tree, commit: Some(commit), up_to_date });
-        }
-    }
-    let tree = carried.with_context(|| {
-        format!("{}, and {}. {INSTALL}", why_no_remote(git, root), embedded_release::WHY_MISSING)
-    })?;
-    let up_to_date = format!("The release included in this program has nothing newer. {INSTALL}");
-    Ok(Release { tree, commit: None, up_to_date })
-}
-
-/// Why no release can be fetched.
-fn why_no_remote(git: Option<&Git>, root: &Path) -> String {
-    match git {
-        Some(_) => "this clone has no remote to fetch a newer release from".to_string(),
-        None if !root.join(".git").exists() => "this folder is not a git clone".to_string(),
-        None => format!("this folder is a git clone, but {}", git::why_unusable(root)),
-    }
 }
 
 fn print_plan(base: &Base, since: &Releases, plan: &Plan, check: bool) {

@@ -9,8 +9,8 @@ use lessons::patches;
 use terminal::say;
 
 use super::file_tree::{FileTree, is_empty_folder};
+use super::sealing::make as seal_all;
 use super::{base_release, embedded_release};
-use crate::author::handout::make as seal_all;
 use crate::author::{catalog, generate};
 use crate::handout::{self, Handout};
 use crate::repo::{self, Lab, Repo};

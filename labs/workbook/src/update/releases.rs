@@ -9,6 +9,9 @@ use sha1::{Digest, Sha1};
 
 use super::file_tree::{File, FileTree};
 
+/// The answers to earlier releases, relative to the repository root. Handouts omit them.
+pub(crate) const ANSWERS: &str = "tests/releases/answers";
+
 /// The folder of the releases, relative to the repository root.
 pub(crate) const FOLDER: &str = "tests/releases";
 /// Lists the news and the changed exercises since each release.

@@ -11,6 +11,8 @@ use std::process::Command;
 
 use tempfile::TempDir;
 
+use super::file_tree::FileTree;
+use super::newest_release::why_no_remote;
 use super::*;
 use crate::repo;
 
@@ -96,7 +98,7 @@ impl World {
     }
 
     fn update(&self) -> Result<()> {
-        update(&Repo::open(&self.path("mine"))?, false)
+        update(&Repo::open(&self.path("mine"))?, false, |_| Ok(()))
     }
 
     /// Asserts that the learner's lab is updated to the new release, and still has the answer.

@@ -4,9 +4,9 @@ use anyhow::{Context, Result, bail};
 use regions::copy::Source;
 use serde::Deserialize;
 
+use crate::cargo::cargo;
 use crate::region::Region;
 use crate::repo::{self, Lab, Repo};
-use crate::scoring::cargo;
 
 /// One entry of `cargo mutants --list --json`.
 #[derive(Deserialize)]

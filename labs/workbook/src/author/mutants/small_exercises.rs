@@ -63,7 +63,7 @@ fn run(
         let failure = report.open().next();
         lists.get_mut(&exercise.id).expect("each exercise has a list").record(name, failure.is_none())?;
         let Some(score) = failure else { continue };
-        let topic = crate::hints::of_failure(&topics, score);
+        let topic = crate::scoring::hint_topic(&topics, score);
         if let Some(what) = misleading(mutant, score, topic) {
             println!("  ✗ {what}: {name}");
             good = false;

@@ -10,8 +10,7 @@ use anyhow::Result;
 use lessons::questions::Question;
 
 pub(super) use self::verify::wrong_choices;
-use crate::author::book;
-use crate::author::check::Problems;
+use super::check::Problems;
 use crate::exercises::{self, Exercise};
 use crate::repo::{self, Repo};
 
@@ -37,7 +36,7 @@ pub(super) fn check(repo: &Repo, problems: &mut Problems) -> Result<()> {
                 found.extend(verify::right_choice(repo, lab, &question).err().map(|error| error.to_string()));
             }
             found.extend(unclear_choices(&question).map(String::from));
-            if book::section(repo, &question.section).is_none() {
+            if exercises::section(repo, &question.section).is_none() {
                 found.push(format!("the book has no section {}", question.section));
             }
             if all.iter().any(|other| other.id == question.id) {

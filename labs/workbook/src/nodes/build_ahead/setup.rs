@@ -4,7 +4,7 @@ use std::env;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
-use crate::rebuild::CargoFolders;
+use crate::cargo::CargoFolders;
 use crate::repo;
 
 /// The keys in cargo's table `build` that replace or wrap the compiler.

@@ -85,7 +85,7 @@ pub(super) fn named(repo: &Repo, names: &[String]) -> Result<()> {
 /// Accepts the same names as `kill`. A node that is down has no role, so a role selects it only if no other
 /// node is down.
 fn find<'a>(plan: Option<&Plan>, targets: &'a [Target], name: &str) -> Result<&'a Target> {
-    ensure!(!targets.is_empty(), "cannot restart {name}: there are no nodes.\n  {}", status::START_SOME);
+    ensure!(!targets.is_empty(), "cannot restart {name}: there are no nodes.\n  {}", discovery::START_SOME);
     let is_role = faults::ROLES.contains(&name);
     let port = plan.filter(|_| !is_role).and_then(|plan| plan.find(name).ok()).map(|node| node.port);
     if let Some(target) = targets.iter().find(|target| target.name == name || Some(target.port) == port) {

@@ -16,11 +16,12 @@ use serde::Deserialize;
 use super::is_interrupted;
 use super::node_failure::{Pulse, Watchdog};
 use super::record::{Account, Record, Write};
+use crate::nodes::folders::{CLIENTS_FOLDER, nodes_folder};
+use crate::nodes::process::EXIT_WITH_PARENT;
 use crate::nodes::programs::Programs;
 use crate::nodes::shape::Node;
-use crate::nodes::{
-    CLIENTS_FOLDER, EXIT_WITH_PARENT, cluster_members, log_tail, nodes_folder, sentinels, wait_until,
-};
+use crate::nodes::wait::wait_until;
+use crate::nodes::{cluster_members, log_tail, sentinels};
 use crate::repo::Repo;
 
 /// The number of lists that the client writes to in turn.

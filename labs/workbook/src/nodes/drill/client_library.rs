@@ -18,13 +18,13 @@ use clap::Args;
 use colored::Colorize;
 use terminal::say;
 
+use self::deployment::Shape;
+use self::fault::Fault;
+use self::report::Row;
 use super::program_testbed::{self, Executable, Testbed};
 use super::{is_interrupted, with_cleanup};
-use crate::nodes::nodes_folder;
+use crate::nodes::folders::nodes_folder;
 use crate::repo::Repo;
-use deployment::Shape;
-use fault::Fault;
-use report::Row;
 
 /// The options that only `drill client` has.
 #[derive(Args, Clone, Debug, Default, PartialEq, Eq)]

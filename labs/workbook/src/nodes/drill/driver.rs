@@ -7,7 +7,6 @@ use std::time::Duration;
 
 use colored::Colorize;
 use core_types::Frame;
-use workbook::log::Change;
 
 use super::client::{Client, LISTS, create_cluster, start_tool};
 use super::health::{self, Member, Problem};
@@ -17,14 +16,14 @@ use super::record::{Outcome, Phase, Record, Write};
 use super::stages::{Incident, Stage};
 use super::{is_interrupted, report};
 use crate::nodes::exercise_calls::{self, Credit};
+use crate::nodes::folders::{log_path, nodes_folder};
 use crate::nodes::log::Follower;
 use crate::nodes::programs::Programs;
 use crate::nodes::shape::{Node, Plan};
-use crate::nodes::{
-    client, cluster, combined_status, log_path, log_tail, nodes_folder, now, partition, ports, storage,
-    wait_until,
-};
+use crate::nodes::wait::{now, wait_until};
+use crate::nodes::{client, combined_status, lifecycle, log_tail, partition, pid_files, ports, storage};
 use crate::repo::Repo;
+use workbook::log::Change;
 
 /// The timeouts of one step. Each allows three elections: after a split vote, a cluster retries in 20 s, and
 /// sentinels in 40 s.
@@ -49,7 +48,7 @@ pub(super) fn play(repo: &Repo, programs: &Programs, stage: &Stage, narration: &
     let nodes = stage.plan.nodes();
     let redis = nodes.iter().find(|node| node.is_redis).zip(stage.redis.as_ref());
     let redis = redis.map(|(node, version)| format!("{} is {version}", node.name));
-    cluster::forget_logs(repo, &nodes);
+    lifecycle::forget_logs(repo, &nodes);
     let mut driver = Driver {
         watchdog: Watchdog::start(repo, &nodes),
         repo,
@@ -132,7 +131,7 @@ impl Driver<'_> {
             create_cluster(self.repo, self.programs, &self.nodes, 1, &self.watchdog)
                 .map_err(|error| self.exited_node().unwrap_or_else(|| Problem::at_startup(&error)))?;
         }
-        cluster::wait_for_discovery(self.repo, self.programs, &self.nodes)
+        lifecycle::wait_for_discovery(self.repo, self.programs, &self.nodes)
             .map_err(|error| Problem::at_startup(&error))?;
         self.wait(|driver| health::check(&driver.nodes))?;
         let command = self.programs.client()?;
@@ -146,7 +145,7 @@ impl Driver<'_> {
             return Err(Problem::Interrupted);
         }
         let program = self.programs.of(node)?;
-        cluster::start(self.repo, program, node).map_err(|error| {
+        lifecycle::start(self.repo, program, node).map_err(|error| {
             // Another program may have taken a port while the node was down.
             let taken = ports::taken(self.repo, &Vec::from_iter(node.ports()));
             taken.map_or_else(|| Problem::at_startup(&error), Problem::Operation)
@@ -233,7 +232,7 @@ impl Driver<'_> {
 
     fn crash(&mut self, node: Node) -> Result<(), Problem> {
         self.require_running(&node)?;
-        cluster::crash(self.repo, &node)?;
+        lifecycle::crash(self.repo, &node)?;
         // A killed node logs nothing, so the logs do not supply this event.
         self.narration.detail(&format!("      {}: runs → down", node.name));
         self.calls.retain(|(number, _), _| *number != node.number);
@@ -383,7 +382,7 @@ impl Driver<'_> {
     }
 
     fn require_running(&self, node: &Node) -> Result<(), Problem> {
-        if client::ask(node.port, "PING").is_err() && cluster::running(self.repo, node).is_none() {
+        if client::ask(node.port, "PING").is_err() && pid_files::running(self.repo, node).is_none() {
             return Err(Problem::Ended(node.name.clone(), log_tail(&log_path(self.repo, node))));
         }
         Ok(())

@@ -18,10 +18,10 @@ use terminal::say;
 
 use super::program_testbed::{self, Executable, Testbed};
 use super::{Options, is_interrupted, with_cleanup};
+use crate::nodes::folders::nodes_folder;
 use crate::nodes::shape::{Plan, Shape};
-use crate::nodes::{build_progress, nodes_folder};
 use crate::repo::Repo;
-use crate::scoring;
+use crate::{cargo, scoring};
 
 /// Drills the finished ones among these programs. Returns false if one fails, or if none is finished.
 pub(super) fn run(repo: &Repo, selected: &[Program], options: &Options) -> Result<bool> {
@@ -89,7 +89,7 @@ fn executable(repo: &Repo, program: Program, is_reference: bool) -> Result<Execu
     cargo.args(["--quiet", "--no-run", "--message-format", "json-render-diagnostics"]);
     let output = cargo.output().context("cannot run cargo")?;
     ensure!(output.status.success(), "cannot build {binary}:\n{}", String::from_utf8_lossy(&output.stderr));
-    let path = build_progress::executable(&String::from_utf8_lossy(&output.stdout), &binary)?;
+    let path = cargo::executable(&String::from_utf8_lossy(&output.stdout), &binary)?;
     Ok(Executable { name: program.binary(), command: vec![path.display().to_string()], directory })
 }
 

@@ -5,7 +5,7 @@ use std::{fmt, io};
 use ::client::cluster_nodes::NodeLine;
 
 use super::node_failure::NodeFailure;
-use crate::nodes::cluster_members::View;
+use crate::nodes::cluster_view::View;
 use crate::nodes::shape::Node;
 use crate::nodes::{client, sentinels};
 

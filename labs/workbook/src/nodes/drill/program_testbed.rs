@@ -13,18 +13,20 @@ use colored::Colorize;
 use core_types::Frame;
 use terminal::say;
 
+pub(super) use self::program::Executable;
+use self::program::Running;
+pub(super) use self::request::ask;
+use super::driver::{LIMIT, MIN_POLLS};
+use super::narration::announce;
+use super::{health, is_interrupted, verdict};
 use crate::nodes::client::{self, Reply};
-use crate::nodes::drill::driver::{LIMIT, MIN_POLLS};
-use crate::nodes::drill::narration::announce;
-use crate::nodes::drill::{health, is_interrupted, verdict};
+use crate::nodes::folders::nodes_folder;
 use crate::nodes::log_tail::program_log_tail;
 use crate::nodes::process::{self, Signal};
 use crate::nodes::shape::{FIRST_PORT, Node, Plan, Shape};
-use crate::nodes::{cluster, nodes_folder, now, pause, ports, programs, storage};
+use crate::nodes::wait::{now, pause};
+use crate::nodes::{lifecycle, pid_files, ports, programs, storage};
 use crate::repo::Repo;
-pub(super) use program::Executable;
-use program::Running;
-pub(super) use request::ask;
 
 /// Like [`ports::choose`], but fails if other nodes are running.
 pub(super) fn choose_port(
@@ -32,7 +34,7 @@ pub(super) fn choose_port(
     requested: Option<u16>,
     nodes_at: impl Fn(u16) -> Vec<Node>,
 ) -> Result<u16> {
-    if let Some(running) = Plan::load(repo).filter(|plan| cluster::is_running(repo, plan)) {
+    if let Some(running) = Plan::load(repo).filter(|plan| pid_files::is_running(repo, plan)) {
         bail!(
             "{} is running. If it belongs to another drill, wait for that to finish. Otherwise stop it first: \
              cargo workbook cluster down",
@@ -114,7 +116,7 @@ impl<'a> Testbed<'a> {
         // node, so an AOF would only let a slow disk cause timeouts in the learner's program.
         let adapt = |node| Node { is_redis: true, is_durable: false, ..node };
         let nodes: Vec<Node> = plan.nodes().into_iter().map(adapt).collect();
-        cluster::forget_logs(self.repo, &nodes);
+        lifecycle::forget_logs(self.repo, &nodes);
         Ok(nodes)
     }
 
@@ -122,13 +124,13 @@ impl<'a> Testbed<'a> {
         for node in nodes {
             ensure!(!is_interrupted(), "interrupted");
             storage::delete(self.repo, node);
-            cluster::start(self.repo, self.server, node).context(DrillError::Start)?;
+            lifecycle::start(self.repo, self.server, node).context(DrillError::Start)?;
         }
         Ok(())
     }
 
     pub(super) fn crash(&self, node: &Node) -> Result<()> {
-        cluster::crash(self.repo, node).map(drop).context(DrillError::Inject)
+        lifecycle::crash(self.repo, node).map(drop).context(DrillError::Inject)
     }
 
     pub(super) fn signal(&self, node: &Node, signal: Signal) -> Result<()> {
@@ -137,7 +139,7 @@ impl<'a> Testbed<'a> {
 
     /// The process ID of a node that is to get a signal.
     pub(super) fn pid(&self, node: &Node) -> Result<u32> {
-        let pid = cluster::running(self.repo, node).with_context(|| format!("{} has exited", node.name));
+        let pid = pid_files::running(self.repo, node).with_context(|| format!("{} has exited", node.name));
         pid.context(DrillError::Inject)
     }
 
@@ -183,7 +185,7 @@ impl<'a> Testbed<'a> {
     /// Stops the program first, so that its log does not end in connection errors.
     pub(super) fn stop(&mut self) {
         self.stop_program();
-        cluster::stop_all(self.repo, |_| ());
+        lifecycle::stop_all(self.repo, |_| ());
     }
 
     /// Repeats `check` until it succeeds. After a generous timeout, returns its last error.

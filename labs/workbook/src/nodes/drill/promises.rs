@@ -16,28 +16,29 @@ mod run;
 mod testbed;
 
 use std::collections::BTreeSet;
-use std::fs;
 use std::ops::Range;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Once, mpsc};
-use std::thread;
 use std::time::Duration;
+use std::{fs, thread};
 
 use anyhow::Result;
 use lessons::promises::{self, Promise};
 use lessons::terminal_experiments::{self, Action, TerminalExperiment};
-use run::Finding;
 use supervisor::Ports;
-use testbed::Setup;
 
+use self::run::Finding;
+use self::testbed::Setup;
 use super::is_interrupted;
 use super::narration::announce;
 use super::node_failure::NodeFailure;
 use crate::exercises;
+use crate::nodes::folders::nodes_folder;
 use crate::nodes::programs::Programs;
 use crate::nodes::shape::{Plan, Shape};
-use crate::nodes::{cluster, nodes_folder, now, without};
+use crate::nodes::wait::now;
+use crate::nodes::{lifecycle, without};
 use crate::repo::Repo;
 
 /// How many experiments run at a time. Their nodes mostly wait for timers, so this exceeds the cores.
@@ -220,7 +221,7 @@ pub(super) fn keep_broken(
 ) {
     let Some(target) = report::featured(targets, failing).map(|index| &mut targets[index]) else { return };
     let Some(trial) = target.trials.iter_mut().find(|trial| trial.is_broken()) else { return };
-    cluster::stop_all(repo, |_| ());
+    lifecycle::stop_all(repo, |_| ());
     let name = &target.promise.name;
     announce(&format!("  Repeating the experiment for \"{name}\" on nodes that stay up …"));
 
@@ -238,7 +239,7 @@ pub(super) fn calls(targets: &[Target]) -> BTreeSet<(u32, u32)> {
 }
 
 fn experiments_folder(repo: &Repo) -> PathBuf {
-    nodes_folder(repo).join(crate::nodes::EXPERIMENTS_FOLDER)
+    nodes_folder(repo).join(crate::nodes::folders::EXPERIMENTS_FOLDER)
 }
 
 impl Target {

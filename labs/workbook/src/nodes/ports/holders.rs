@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::net::TcpListener;
 use std::thread;
 
-use crate::nodes::{client, cluster};
+use crate::nodes::shape::Plan;
+use crate::nodes::{client, pid_files};
 use crate::repo::Repo;
 
 /// A program that holds a port.
@@ -80,8 +81,8 @@ fn advice(kinds: &[Kind]) -> String {
 fn find(repo: &Repo, ports: &[u16]) -> Vec<(u16, Holder)> {
     let mut found = Vec::new();
     let mut unknown = ports.to_vec();
-    for node in cluster::plan(repo).nodes() {
-        let Some(pid) = cluster::running(repo, &node) else { continue };
+    for node in Plan::load(repo).unwrap_or_default().nodes() {
+        let Some(pid) = pid_files::running(repo, &node) else { continue };
         let label = format!("{}, a node of this workbook (process {pid})", node.name);
         let held = unknown.extract_if(.., |port| node.ports().contains(port));
         found.extend(held.map(|port| (port, Holder { label: label.clone(), kind: Kind::Node })));

@@ -9,7 +9,8 @@ use terminal::say;
 use super::{search_path, setup};
 use crate::nodes::section_servers::{SectionServers, ServerCommand};
 use crate::nodes::shape::Plan;
-use crate::nodes::{READY_TRIES, action_log, client, discovery, log_tail, ports, storage, wait_until};
+use crate::nodes::wait::{READY_TRIES, wait_until};
+use crate::nodes::{action_log, client, discovery, log_tail, ports, storage};
 use crate::repo::Repo;
 
 /// Saves the commands of the servers among these steps.
@@ -40,8 +41,8 @@ pub(in crate::nodes) fn missing(repo: &Repo, is_wanted: impl Fn(u16) -> bool) ->
         action_log::record(repo, "up", [port]);
         let log = folder.join(log);
         let mut child = setup::start_server(&command, &log, &folder, &search_path(repo)?)?;
-        wait_until(4 * READY_TRIES, || ports::accepts(port) || !matches!(child.try_wait(), Ok(None)));
-        ensure!(ports::accepts(port), "{port} has not started.\n{}", log_tail(&log));
+        wait_until(4 * READY_TRIES, || client::accepts(port) || !matches!(child.try_wait(), Ok(None)));
+        ensure!(client::accepts(port), "{port} has not started.\n{}", log_tail(&log));
         say!("  Restarted {port} with the set-up's options, and only the data that it had saved.");
         may_lose_keys |= client::ask(port, "INFO").is_ok_and(|info| {
             client::field(&info, "role") == Some("master") && client::field(&info, "aof_enabled") == Some("0")

@@ -11,8 +11,10 @@ use processes::Process;
 use rustix::process::{Signal, kill_process};
 use terminal::say;
 
+use crate::nodes::folders::{SCRATCH_PREFIX, TEST_FOLDER};
+use crate::nodes::process;
 use crate::nodes::section_servers::SectionServers;
-use crate::nodes::{READY_TRIES, SCRATCH_PREFIX, TEST_FOLDER, process, wait_until};
+use crate::nodes::wait::{READY_TRIES, wait_until};
 use crate::repo::Repo;
 
 /// How many poll intervals a server gets before it is killed.

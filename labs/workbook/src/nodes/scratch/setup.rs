@@ -9,7 +9,8 @@ use anyhow::{Context, Result, bail, ensure};
 use sessions::Setup;
 use terminal::say;
 
-use crate::nodes::{client, log_tail, pause, process};
+use crate::nodes::wait::pause;
+use crate::nodes::{client, log_tail, process};
 
 /// A server of the set-up. It keeps running after this program has exited.
 struct Server<'a> {

@@ -68,3 +68,7 @@ impl Node {
         [self.port].into_iter().chain(bus).collect()
     }
 }
+
+pub(crate) fn watchers_and_data(nodes: &[Node]) -> (Vec<Node>, Vec<Node>) {
+    nodes.iter().cloned().partition(|node| node.watches.is_some())
+}

@@ -5,7 +5,7 @@ use clap::{ArgGroup, Args};
 use terminal::say;
 
 use super::{FIRST_PORT, Plan, Shape, first_port};
-use crate::nodes::riddle::Riddle;
+use crate::nodes::riddles::Riddle;
 use crate::nodes::without::{self, Without};
 use crate::nodes::{mine, programs};
 use crate::repo::Repo;
@@ -123,8 +123,8 @@ impl Plan {
 mod tests {
     use clap::{Command, FromArgMatches};
 
-    use super::super::Node;
     use super::*;
+    use crate::nodes::shape::Node;
 
     fn options(shape: Option<Shape>, with_redis: bool) -> UpOptions {
         UpOptions { shape, with_redis, ..UpOptions::default() }

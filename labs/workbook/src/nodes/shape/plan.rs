@@ -8,7 +8,7 @@ use clap::ValueEnum;
 use serde::{Deserialize, Serialize};
 
 use super::{FIRST_PORT, Node, Shape, listed};
-use crate::nodes::nodes_folder;
+use crate::nodes::folders::nodes_folder;
 use crate::nodes::without::Without;
 use crate::repo::{self, Repo};
 

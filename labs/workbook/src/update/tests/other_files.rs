@@ -22,7 +22,7 @@ impl World {
     pub(super) fn update_from_program(&self, folder: &str) {
         let release = Release { tree: self.remote_tree(), commit: None, up_to_date: String::new() };
         let repo = Repo::open(&self.path(folder)).expect("a workbook");
-        update_to(&repo, Git::of(&repo.root).as_ref(), &release, false).expect("an update");
+        update_to(&repo, Git::of(&repo.root).as_ref(), &release, false, |_| Ok(())).expect("an update");
     }
 }
 

@@ -14,7 +14,7 @@ use crate::nodes::drill::program_testbed::{DrillError, Testbed, address, ask, ex
 use crate::nodes::process::{self, Signal};
 use crate::nodes::sentinels::WATCHED;
 use crate::nodes::shape::{self, Node, Plan};
-use crate::nodes::wait_until;
+use crate::nodes::wait::wait_until;
 
 /// The beginning of every key. Its slot is 105.
 pub(super) const TAG: &str = "{orders}";

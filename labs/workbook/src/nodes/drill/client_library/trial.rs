@@ -12,11 +12,12 @@ use super::fault::Fault;
 use super::ledger::{Ledger, Outcome};
 use super::report::{Failure, RECOVERY_LIMIT, Row, quote};
 use super::tcp_proxy::Action;
+use crate::nodes::client;
 use crate::nodes::drill::driver::SENTINEL_LIMIT;
 use crate::nodes::drill::is_interrupted;
 use crate::nodes::drill::program_testbed::sharding::Migration;
 use crate::nodes::drill::program_testbed::{Testbed, execute};
-use crate::nodes::{client, now, pause};
+use crate::nodes::wait::{now, pause};
 
 /// Longer than the 5 s and 10 s that many libraries use as their timeout.
 const MAX_STALL: Duration = Duration::from_secs(12);

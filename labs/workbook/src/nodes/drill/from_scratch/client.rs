@@ -8,7 +8,7 @@ use crate::nodes::drill::program_testbed::sharding::{Migration, create_cluster, 
 use crate::nodes::drill::program_testbed::{Testbed, address, execute, info};
 use crate::nodes::process::Signal;
 use crate::nodes::shape::{Node, Shape};
-use crate::nodes::{now, pause};
+use crate::nodes::wait::{now, pause};
 
 /// A key on each of the three masters.
 const KEYS: [&str; 3] = ["{b}:visits", "{c}:visits", "{a}:visits"];

@@ -8,7 +8,7 @@ use std::fs;
 use anyhow::{Context, Result, ensure};
 
 use crate::nodes::drill::program_testbed::{Testbed, address, execute, info};
-use crate::nodes::log_path;
+use crate::nodes::folders::log_path;
 use crate::nodes::sentinels::WATCHED;
 use crate::nodes::shape::{Node, Shape};
 

@@ -15,9 +15,11 @@ use std::{fs, thread};
 
 use super::{Cause, NodeFailure};
 use crate::nodes::drill::is_interrupted;
+use crate::nodes::folders::log_path;
+use crate::nodes::pid_files;
 use crate::nodes::process::{self, Signal};
 use crate::nodes::shape::Node;
-use crate::nodes::{cluster, log_path, now, pause, wait_until};
+use crate::nodes::wait::{now, pause, wait_until};
 use crate::repo::Repo;
 
 /// How long a node may be silent. An experiment freezes one for up to 9 s, and a busy machine adds more.
@@ -68,7 +70,7 @@ impl Watchdog {
 
         let group = GROUPS.fetch_add(1, Ordering::Relaxed);
         watched().extend(nodes.iter().filter(|node| !node.is_redis).map(|node| Watched {
-            pid_file: Some(cluster::pid_path(repo, &node.name)),
+            pid_file: Some(pid_files::pid_path(repo, &node.name)),
             ..Watched::new(group, &node.name, &log_path(repo, node), Pulse::Port(node.port))
         }));
         Watchdog { group }

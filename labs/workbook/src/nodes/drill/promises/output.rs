@@ -8,8 +8,9 @@ use ::client::Connection;
 use anyhow::Result;
 use lessons::terminal_experiments::Step;
 
+use crate::nodes::client;
 use crate::nodes::drill::is_interrupted;
-use crate::nodes::{client, now, wait_until};
+use crate::nodes::wait::{now, wait_until};
 
 /// The timeout of one reply. It is long, because a command such as `INCR` cannot be sent again.
 const TIMEOUT: Duration = Duration::from_secs(10);

@@ -5,8 +5,8 @@ use colored::Colorize;
 use super::run::Finding;
 use super::{Target, Trial, Untested, blame};
 use crate::exercises::Exercise;
-use crate::nodes::riddle::plain;
 use crate::nodes::shape::{Plan, Shape};
+use crate::nodes::without::plain;
 use crate::nodes::{log, shell};
 use crate::repo::Repo;
 

@@ -8,10 +8,11 @@ use lessons::terminal_experiments::{self, Action, Condition, Step, TerminalExper
 
 use super::output::{self, RawConnection, pause_until};
 use super::testbed::{Setup, Testbed};
+use crate::nodes::client;
 use crate::nodes::drill::driver::MIN_POLLS;
 use crate::nodes::drill::node_failure::NodeFailure;
 use crate::nodes::drill::{health, is_interrupted};
-use crate::nodes::{client, now, wait_until};
+use crate::nodes::wait::{now, wait_until};
 
 /// The timeout of a wait. Correct nodes need at most half of it.
 const LIMIT: Duration = Duration::from_secs(20);

@@ -9,14 +9,13 @@ use regions::copy::CHOSEN;
 
 use crate::nodes::drill::client::create_cluster;
 use crate::nodes::drill::node_failure::{NodeFailure, Watchdog};
-use crate::nodes::exercise_calls::Credit;
-use crate::nodes::process::{self, Signal};
+use crate::nodes::exercise_calls::{self, Credit};
+use crate::nodes::folders::log_path;
+use crate::nodes::lifecycle::{self, command, wait_until_ready};
+use crate::nodes::process::{self, EXIT_WITH_PARENT, Signal};
 use crate::nodes::programs::Programs;
 use crate::nodes::shape::{Node, Plan};
-use crate::nodes::{
-    EXIT_WITH_PARENT, action_log, cluster, cluster_members, command, exercise_calls, log_path, partition,
-    storage, wait_until_ready,
-};
+use crate::nodes::{action_log, cluster_members, partition, pid_files, storage};
 use crate::repo::Repo;
 
 /// What an experiment's nodes are started with.
@@ -40,7 +39,7 @@ pub(super) struct Testbed<'a> {
 impl<'a> Testbed<'a> {
     pub(super) fn new(setup: Setup<'a>) -> Testbed<'a> {
         let nodes = setup.plan.nodes();
-        cluster::forget_logs(&setup.repo, &nodes);
+        lifecycle::forget_logs(&setup.repo, &nodes);
         let watchdog = Watchdog::start(&setup.repo, &nodes);
         Testbed { setup, children: BTreeMap::new(), watchdog }
     }
@@ -61,7 +60,7 @@ impl<'a> Testbed<'a> {
         }
         match masters {
             Some(masters) => cluster_members::make_cluster(repo, programs, &nodes[..masters], 0),
-            None => cluster::wait_for_discovery(repo, programs, &nodes),
+            None => lifecycle::wait_for_discovery(repo, programs, &nodes),
         }
     }
 
@@ -75,7 +74,7 @@ impl<'a> Testbed<'a> {
         }
 
         let mut child = process::detach(&mut command).spawn().context("cannot start a node")?;
-        let ready = cluster::write_pid_file(repo, node, child.id())
+        let ready = pid_files::write_pid_file(repo, node, child.id())
             .and_then(|()| wait_until_ready(repo, node, &mut child));
         self.children.insert(node.number, child);
         ready
@@ -97,7 +96,7 @@ impl<'a> Testbed<'a> {
 
     pub(super) fn kill(&mut self, name: &str) -> Result<()> {
         let node = self.setup.plan.find(name)?;
-        let mut child = self.children.remove(&node.number).with_context(|| cluster::not_running(&node))?;
+        let mut child = self.children.remove(&node.number).with_context(|| lifecycle::not_running(&node))?;
         action_log::record(&self.setup.repo, "kill", [name]);
         child.kill().and_then(|()| child.wait()).map(drop).with_context(|| format!("cannot kill {name}"))
     }
@@ -111,7 +110,7 @@ impl<'a> Testbed<'a> {
     /// Suspends a node while `meanwhile` runs.
     pub(super) fn freeze(&mut self, name: &str, meanwhile: impl FnOnce()) -> Result<()> {
         let node = self.setup.plan.find(name)?;
-        let pid = self.children.get(&node.number).with_context(|| cluster::not_running(&node))?.id();
+        let pid = self.children.get(&node.number).with_context(|| lifecycle::not_running(&node))?.id();
         process::signal(pid, Signal::Stop)?;
         meanwhile();
         process::signal(pid, Signal::Continue)

@@ -1,0 +1,88 @@
+//! The steps of the book's short route, "In one evening". Its last two steps leave no code, so the progress
+//! records them.
+
+use anyhow::Result;
+use formats::report::State;
+
+use crate::exercises;
+use crate::progress::{LastScore, Progress};
+use crate::repo::{Lab, Repo};
+
+/// The exercises in the order of `book/src/evening.md`. A test compares them with that page.
+pub(crate) const ROUTE: [&str; 5] = ["2.3", "4.7", "5.1", "5.2", "6.5"];
+
+/// The exercise that step 7 breaks on purpose.
+pub(crate) const TO_BREAK: &str = "5.2";
+
+/// The IDs of steps 6 and 7 in `progress.toml`. They are stored like exercises, because earlier releases keep
+/// an unknown exercise, but treat an unknown key as damage.
+pub(crate) const CAPSTONE: &str = "evening-capstone";
+
+pub(crate) const EXPERIMENT: &str = "evening-experiment";
+
+/// Records a passed `drill all`. It is step 6 only if it ran with all of the route's answers.
+pub(crate) fn record_capstone(repo: &Repo) -> Result<()> {
+    let progress = Progress::load(repo)?;
+    let has_all_answers = ROUTE.iter().all(|id| progress.passed(id));
+    if has_all_answers { record(repo, CAPSTONE) } else { Ok(()) }
+}
+
+/// Records an `undo`, with which step 7 ends.
+pub(crate) fn record_undo(repo: &Repo, id: &str) -> Result<()> {
+    let ends_step_7 = id == TO_BREAK && Progress::load(repo)?.passed(CAPSTONE);
+    if ends_step_7 { record(repo, EXPERIMENT) } else { Ok(()) }
+}
+
+fn record(repo: &Repo, step: &str) -> Result<()> {
+    Progress::edit(repo, |progress| progress.exercise(step).state = LastScore::Was(State::Passed)).map(drop)
+}
+
+/// The labs that the route visits.
+pub(crate) fn labs(repo: &Repo) -> impl Iterator<Item = &Lab> {
+    repo.labs.iter().filter(|lab| !ids_in(lab).is_empty())
+}
+
+/// The route's exercises in one lab, which the page scores together.
+pub(crate) fn ids_in(lab: &Lab) -> Vec<&'static str> {
+    ROUTE.into_iter().filter(|id| exercises::number(id).0 == lab.id).collect()
+}
+
+pub(crate) fn is_on_route(id: &str) -> bool {
+    ROUTE.contains(&id)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::repo;
+
+    #[test]
+    fn the_route_has_the_exercises_that_the_page_scores() {
+        let repo = Repo::find().unwrap();
+        let page = repo::read(&repo.path("book/src/evening.md")).unwrap();
+        let section = page.split_once("## Route").unwrap().1.split("\n## ").next().unwrap();
+        let mut on_page = Vec::new();
+        for command in section.split('`').filter(|code| code.starts_with("cargo test ")) {
+            if !on_page.contains(&command) {
+                on_page.push(command);
+            }
+        }
+        let command = |lab: &Lab| format!("cargo test -p {} -- {}", lab.package(), ids_in(lab).join(" "));
+        assert_eq!(on_page, Vec::from_iter(labs(&repo).map(command)), "change ROUTE together with the page");
+        for text in ["graduation.md#capstone", "\n7. **Break it", "`votes_needed`", "undo 5.2", "task 5.9"] {
+            assert!(page.contains(text), "`offer_last_steps` relies on {text:?}");
+        }
+    }
+
+    #[test]
+    fn the_capstone_counts_only_with_all_five_answers() {
+        let (_folder, repo) = crate::fixture::small_workbook();
+        for id in ROUTE {
+            record_capstone(&repo).unwrap();
+            assert!(!Progress::load(&repo).unwrap().passed(CAPSTONE), "without {id}");
+            record(&repo, id).unwrap();
+        }
+        record_capstone(&repo).unwrap();
+        assert!(Progress::load(&repo).unwrap().passed(CAPSTONE));
+    }
+}

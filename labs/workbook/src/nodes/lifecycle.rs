@@ -1,0 +1,190 @@
+//! Starts, stops and crashes nodes.
+
+use std::fs::{self, File};
+use std::io::Write;
+use std::path::Path;
+use std::process::{Child, Command, Stdio};
+
+use anyhow::{Context, Result, bail};
+use terminal::say;
+
+use super::folders::{log_path, nodes_folder};
+use super::pid_files::{orphans, pid_path, running, started, write_pid_file};
+use super::process::{self, Candidate, Signal};
+use super::programs::Programs;
+use super::shape::{Node, Plan, watchers_and_data};
+use super::wait::{READY_TRIES, pause, wait_until};
+use super::{action_log, client, cluster_members, log_tail, mine, sentinels, storage};
+use crate::repo::Repo;
+
+/// The command that starts a node, with its own log and working directory.
+pub(crate) fn command(repo: &Repo, program: &Path, node: &Node) -> Result<Command> {
+    let directory = nodes_folder(repo).join(&node.name);
+    let context = || format!("cannot prepare {}", directory.display());
+    fs::create_dir_all(&directory).with_context(context)?;
+    // Append, to keep what the node logged before a crash.
+    let log = File::options().create(true).append(true).open(log_path(repo, node)).with_context(context)?;
+    let mut command = mine::command(program, &node.mine, &node.mistakes(repo)?);
+    command.current_dir(&directory);
+    command.stdout(log.try_clone().with_context(context)?).stderr(log.try_clone().with_context(context)?);
+    if let Some(without) = &node.without {
+        writeln!(&log, "This node runs {}.", without.describe()).with_context(context)?;
+    }
+    if let Some(master) = node.watches {
+        let file = sentinels::prepare(&directory, node, master).with_context(context)?;
+        command.arg(file).arg("--sentinel");
+        return Ok(command);
+    }
+    storage::configure(&mut command, &directory, node).with_context(context)?;
+    command.args(["--port", &node.port.to_string(), "--bind", "127.0.0.1"]);
+    if !node.is_redis {
+        command.args(["--enable-test-partition", "yes"]);
+    }
+    // Skip the 5 s that a master waits for more replicas by default before it starts a snapshot.
+    command.args(["--repl-diskless-sync-delay", "0"]);
+    if node.in_cluster {
+        command.args(cluster_members::FLAGS);
+    }
+    Ok(command)
+}
+
+/// Waits until the node answers and, if it is a replica, has synchronised. Errors include the end of its log.
+pub(crate) fn wait_until_ready(repo: &Repo, node: &Node, child: &mut Child) -> Result<()> {
+    // On a busy machine a new process may need many seconds for its first answer.
+    for attempt in 0..4 * READY_TRIES {
+        if let Ok(Some(status)) = child.try_wait() {
+            bail!("{} exited during startup ({status}).\n{}", node.name, log_tail(&log_path(repo, node)));
+        }
+        let question = if node.watches.is_some() { "INFO sentinel" } else { "INFO replication" };
+        match client::ask(node.port, question) {
+            Ok(info) if client::field(&info, "master_link_status").is_none_or(|link| link == "up") => {
+                return Ok(());
+            }
+            // The node itself is running. Stop waiting for its master, which may be down.
+            Ok(_) if attempt > 2 * READY_TRIES / 3 => return Ok(()),
+            // The node is running, but does not tell us more, for example because it requires a password.
+            Err(error) if client::is_error_reply(&error) => return Ok(()),
+            Ok(_) | Err(_) => pause(),
+        }
+    }
+    bail!("{} does not answer on port {}.\n{}", node.name, node.port, log_tail(&log_path(repo, node)))
+}
+
+/// Deletes the logs of earlier nodes with the same names, and begins a new journal.
+pub(crate) fn forget_logs(repo: &Repo, nodes: &[Node]) {
+    for node in nodes {
+        let _ = fs::remove_file(log_path(repo, node));
+    }
+    action_log::begin(repo, nodes);
+}
+
+/// Starts a node that keeps running after this command, and waits until it is ready.
+pub(crate) fn start(repo: &Repo, program: &Path, node: &Node) -> Result<()> {
+    let mut child = process::detach(&mut command(repo, program, node)?)
+        .stdin(Stdio::null())
+        .spawn()
+        .with_context(|| format!("cannot start {}", program.display()))?;
+    write_pid_file(repo, node, child.id())?;
+    wait_until_ready(repo, node, &mut child).inspect_err(|_| {
+        let _ = child.kill();
+        let _ = child.wait();
+        let _ = fs::remove_file(pid_path(repo, &node.name));
+    })
+}
+
+/// Waits until nodes that have just been started know each other.
+pub(crate) fn wait_for_discovery(repo: &Repo, programs: &Programs, nodes: &[Node]) -> Result<()> {
+    if nodes[0].in_cluster {
+        cluster_members::make_cluster(repo, programs, nodes, 1)?;
+    }
+    let (watchers, data) = watchers_and_data(nodes);
+    // Sentinels only know the master's direct replicas.
+    let replicas = data.iter().filter(|node| node.replica_of == Some(nodes[0].port)).count();
+    sentinels::wait_until_met(&watchers, replicas);
+    Ok(())
+}
+
+/// Stops all nodes, including those that were restarted meanwhile, and deletes their data. Returns the
+/// number of stopped nodes.
+pub(crate) fn down(repo: &Repo) -> usize {
+    let had_plan = Plan::load(repo).is_some();
+    let stopped = stop_all(repo, |line| say!("{line}"));
+    if had_plan || stopped > 0 {
+        say!("  {}", storage::DELETED);
+    }
+    stopped
+}
+
+/// Like [`down`], but passes the line about each stopped node to `report`. Errors are still printed.
+pub(crate) fn stop_all(repo: &Repo, report: impl Fn(&str)) -> usize {
+    action_log::record(repo, "down", [""; 0]);
+    let mut stopped = 0;
+    let mut stop_and_report = |node: &Node, pid, is_listening| {
+        let result = stop(repo, node, pid, is_listening);
+        match &result {
+            Ok(()) => report(&format!("  stopped {} (process {pid})", node.name)),
+            Err(error) => say!("  {}: {error:#}", node.name),
+        }
+        stopped += usize::from(result.is_ok());
+        result.is_ok()
+    };
+    // Stop replicas first, so that their logs do not end in connection errors.
+    for node in Plan::load(repo).unwrap_or_default().nodes().iter().rev() {
+        if running(repo, node).is_none_or(|pid| stop_and_report(node, pid, is_listening(node, pid))) {
+            let _ = fs::remove_file(pid_path(repo, &node.name));
+            storage::delete(repo, node);
+        }
+    }
+    for (node, Candidate { pid, is_fork, .. }) in orphans(repo) {
+        let is_stopped =
+            if is_fork { stop(repo, &node, pid, false).is_ok() } else { stop_and_report(&node, pid, false) };
+        if is_stopped {
+            storage::delete(repo, &node);
+        }
+    }
+    Plan::forget(repo);
+    stopped
+}
+
+/// Whether this process is the one that answers on the node's port.
+fn is_listening(node: &Node, pid: u32) -> bool {
+    client::ask(node.port, "INFO")
+        .is_ok_and(|info| client::field(&info, "process_id") == Some(&pid.to_string()))
+}
+
+/// Stops a node with `SHUTDOWN` if it is listening, and kills it if that does not work.
+fn stop(repo: &Repo, node: &Node, pid: u32, is_listening: bool) -> Result<()> {
+    if is_listening {
+        let _ = client::ask(node.port, "SHUTDOWN NOSAVE NOW");
+    }
+    if !wait_for_exit(repo, node, pid, if is_listening { 40 } else { 0 }) {
+        process::signal(pid, Signal::Kill)?;
+        wait_for_exit(repo, node, pid, 40);
+    }
+    Ok(())
+}
+
+/// Waits at most `pauses` poll intervals for a process to exit. Returns whether it did.
+fn wait_for_exit(repo: &Repo, node: &Node, pid: u32, pauses: u32) -> bool {
+    wait_until(pauses, || {
+        process::has_exited(pid).unwrap_or_else(|| !process::is_ours(pid, &log_path(repo, node)))
+    })
+}
+
+/// Kills a node that the workbook has started, and returns its process ID.
+pub(crate) fn crash(repo: &Repo, node: &Node) -> Result<u32> {
+    let pid = started(repo, node).with_context(|| not_running(node))?;
+    crash_process(repo, node, pid).map(|()| pid)
+}
+
+pub(crate) fn not_running(node: &Node) -> String {
+    format!("{} is not running, or is not one of this workbook's processes", node.name)
+}
+
+/// Like [`crash`], for the process that the caller has found.
+pub(crate) fn crash_process(repo: &Repo, node: &Node, pid: u32) -> Result<()> {
+    process::signal(pid, Signal::Kill)?;
+    wait_for_exit(repo, node, pid, 40);
+    let _ = fs::remove_file(pid_path(repo, &node.name));
+    Ok(())
+}

@@ -1,0 +1,96 @@
+//! `cargo workbook score`.
+
+use anyhow::Result;
+use formats::report::{Report, State, Understanding};
+use lessons::questions::{self, Question};
+use serde_json::Value;
+
+use crate::evening::Evening;
+use crate::exercises::require;
+use crate::lab_name::LabName;
+use crate::next::default_lab;
+use crate::progress::Progress;
+use crate::repo::Repo;
+use crate::scoring::{named_exercises, score};
+use crate::{evening_route, overview};
+
+/// Scores the named labs and exercises, all labs, or the current lab. Returns true if everything passes. With
+/// `all`, exercises that are not started do not count as failures.
+pub(crate) fn score_all(repo: &Repo, names: &[LabName], all: bool, json: bool) -> Result<bool> {
+    names.iter().try_for_each(|name| require(repo, *name))?;
+    let is_default = names.is_empty() && !all;
+    let names = &if is_default { default_names(repo)? } else { names.to_vec() };
+    let labs = repo.labs.iter().filter(|lab| all || names.iter().any(|name| name.lab == lab.id));
+    let mut reports = Vec::new();
+    let mut passed = true;
+    for lab in labs {
+        let mut report = score(repo, lab, names, all, !json)?;
+        if json {
+            add_understanding(&mut report, &Progress::load(repo)?, &questions::load(&repo.root, lab.id)?);
+        }
+        let good = match &report.task {
+            _ if all => report.exercises.iter().all(|score| score.state != State::Failed),
+            // As in `cargo test`, a design task decides the result only if it is scored alone.
+            Some(task) if report.exercises.is_empty() => task.state == State::Passed,
+            _ if lab.has_programs() && named_exercises(names, lab.id).is_empty() => {
+                report.points > 0 && report.open().all(|score| score.state != State::Failed)
+            }
+            _ => report.points == report.of,
+        };
+        passed &= good && report.error.is_none();
+        reports.push(report.to_json());
+    }
+    if json {
+        let one = if reports.len() == 1 { reports.remove(0) } else { Value::Array(reports) };
+        println!("{one:#}");
+    } else if is_default && passed {
+        // The screen of a few named exercises has no next step once they pass.
+        if let Some(evening) = Evening::for_defaults(repo)? {
+            overview::next_in_evening(repo, &evening, &[])?;
+        }
+    }
+    Ok(passed)
+}
+
+/// What `score` and `watch` take without an argument: one step of the evening, or else the default lab. The
+/// list is never empty, and all its names are in one lab.
+pub(crate) fn default_names(repo: &Repo) -> Result<Vec<LabName>> {
+    match Evening::for_defaults(repo)? {
+        Some(evening) => {
+            evening_route::ids_in(evening.lab_to_score(repo)?).into_iter().map(str::parse).collect()
+        }
+        None => Ok(vec![LabName { lab: default_lab(repo)?.id, exercise: None }]),
+    }
+}
+
+/// Adds the quiz results to a lab's report.
+fn add_understanding(report: &mut Report, progress: &Progress, questions: &[Question]) {
+    report.questions = Some(progress.understanding(questions));
+    for score in &mut report.exercises {
+        let understood = progress.understood(&score.id, questions);
+        score.understanding = Some(Understanding { written: score.state == State::Passed, understood });
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use formats::report::Score;
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn the_json_report_includes_quiz_results() {
+        let (_folder, repo) = crate::fixture::small_workbook();
+        let mut progress = Progress::default();
+        progress.questions.entry("first".into()).or_default().streak = 1;
+        let score = |id: &str, state| Score { id: id.into(), state, ..Score::default() };
+        let mut report = Report::new(0, vec![score("0.1", State::Passed), score("0.2", State::Failed)], None);
+        add_understanding(&mut report, &progress, &questions::load(&repo.root, 0).unwrap());
+        let json = report.to_json();
+        let pair = |index: usize| ["written", "understood"].map(|name| json["exercises"][index].get(name));
+        assert_eq!(json["questions"], json!({"understood": 1, "of": 2}));
+        assert_eq!(pair(0), [Some(&json!(true)), Some(&json!(false))]);
+        assert_eq!(pair(1), [Some(&json!(false)), Some(&Value::Null)]);
+    }
+}
