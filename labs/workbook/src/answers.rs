@@ -7,17 +7,14 @@ use anyhow::{Context, Result, bail, ensure};
 use colored::Colorize;
 use diffy::{DiffOptions, Line};
 use lessons::programs::{COMMANDS, Program};
+use regions::region::{self, Region};
 use regions::scanner;
+use repository::handout::{self, Handout};
+use repository::lab_name::LabName;
+use repository::progress::{self, Progress};
+use repository::repo::{self, Lab, Repo};
+use repository::{backup, exercises, generate, scoring, source};
 use terminal::say;
-
-use crate::author::generate;
-use crate::exercises;
-use crate::handout::{self, Handout};
-use crate::lab_name::LabName;
-use crate::progress::{self, Progress};
-use crate::region::{self, Region};
-use crate::repo::{self, Lab, Repo};
-use crate::{backup, scoring, source};
 
 /// Resets one exercise (`0.3`) or a whole lab (`0`) to its starter.
 pub(crate) fn reset(repo: &Repo, name: LabName, yes: bool) -> Result<()> {
@@ -239,8 +236,9 @@ fn line_diff(old: &str, new: &str) -> Vec<String> {
 mod tests {
     use std::fs;
 
+    use repository::fixture::small_workbook;
+
     use super::*;
-    use crate::fixture::small_workbook;
     use crate::hints::hint;
 
     fn name(text: &str) -> LabName {

@@ -7,13 +7,15 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, anyhow, bail};
+use regions::region;
+use repository::exercises::{self, Exercise};
+use repository::lab_name::LabName;
+use repository::progress::{Progress, history};
+use repository::repo::{self, Repo};
+use repository::{backup, evening_route, scoring, source};
 use terminal::say;
 
-use crate::exercises::{self, Exercise};
-use crate::lab_name::LabName;
-use crate::progress::{Progress, history};
-use crate::repo::{self, Repo};
-use crate::{answers, backup, evening_route, region, score, scoring, source};
+use crate::{answers, score};
 
 /// The file that holds the path of an exercise's checkpoint.
 fn pointer(repo: &Repo, id: &str) -> PathBuf {
@@ -109,8 +111,9 @@ fn restored(repo: &Repo, path: &Path, copy: &Path, id: &str) -> Result<String> {
 
 #[cfg(test)]
 mod tests {
+    use repository::fixture::{add_spares, small_workbook};
+
     use super::*;
-    use crate::fixture::{add_spares, small_workbook};
 
     const FILE: &str = "labs/lab-0-wire/src/lib.rs";
     const NAME: LabName = LabName { lab: 0, exercise: Some(1) };

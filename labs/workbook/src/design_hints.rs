@@ -3,10 +3,9 @@
 use anyhow::Result;
 use formats::report::{Design, Report};
 use lessons::hints::{self, Topic};
-
-use crate::exercises::Exercise;
-use crate::progress;
-use crate::repo::{Lab, Repo};
+use repository::exercises::Exercise;
+use repository::progress;
+use repository::repo::{Lab, Repo};
 
 /// A failure that any design can have, whatever its task promises.
 struct Common {
@@ -73,10 +72,10 @@ fn select(topics: Vec<Topic>, Design { id, stars, rule, .. }: &Design) -> Option
 #[cfg(test)]
 mod tests {
     use formats::report::{Cost, Stars};
+    use repository::{exercises, repo};
     use serde_json::Value;
 
     use super::*;
-    use crate::{exercises, repo};
 
     /// The design tasks of labs 1 to 9.
     const TASKS: [&str; 9] = [

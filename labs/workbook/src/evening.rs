@@ -6,13 +6,14 @@
 
 use anyhow::Result;
 use colored::Colorize;
+use repository::evening_route::{CAPSTONE, ROUTE, TO_BREAK, ids_in, is_on_route, labs};
+use repository::exercises::{self, Exercise};
+use repository::next;
+use repository::progress::{Progress, history, is_written};
+use repository::repo::{Lab, Repo};
 use terminal::say;
 
-use crate::evening_route::{CAPSTONE, ROUTE, TO_BREAK, ids_in, is_on_route, labs};
-use crate::exercises::{self, Exercise};
-use crate::progress::{Progress, history, is_written};
-use crate::repo::{Lab, Repo};
-use crate::{checkpoint, next};
+use crate::checkpoint;
 
 /// The position of a learner who has written nothing but exercises of the route.
 pub(crate) struct Evening {

@@ -4,15 +4,17 @@ use anyhow::{Context, Result};
 use colored::Colorize;
 use formats::report::Report;
 use lessons::hints::{self, Topic};
+use regions::region;
+use repository::exercises::{self, Exercise};
+use repository::lab_name::LabName;
+use repository::progress::{self, Progress, history};
+use repository::repo::{Lab, Repo};
+use repository::scoring::{self, hint_topic};
+use repository::{evening_route, next, source};
 use terminal::say;
 
 use crate::evening::Evening;
-use crate::exercises::{self, Exercise};
-use crate::lab_name::LabName;
-use crate::progress::{self, Progress, history};
-use crate::repo::{Lab, Repo};
-use crate::scoring::{self, hint_topic};
-use crate::{design_hints, evening_route, next, overview, region, source};
+use crate::{design_hints, overview};
 
 const HINTS: [&str; 3] = ["A nudge", "The rule", "A sketch"];
 /// The labels of a design task's hints. They are questions, because a design has no rule except its promise.

@@ -1,3 +1,10 @@
-//! The part of `cargo workbook` that reads other people's files. It is a library, so that it can be fuzzed.
+//! The library of `cargo workbook`, which has only the log reader.
 
-pub mod log;
+/// Merges the logs of Redis, Valkey and `ha-server` into one account of what happened.
+pub mod log {
+    pub use log_reader::*;
+
+    /// The former name of [`Account`].
+    #[deprecated(note = "use `Account`")]
+    pub type Timeline = Account;
+}

@@ -4,33 +4,15 @@
 //! checks the labs.
 
 mod answers;
-mod author;
-mod backup;
-mod cargo;
 mod checkpoint;
 mod design_hints;
 mod evening;
-mod evening_route;
-mod exercises;
-#[cfg(test)]
-mod fixture;
-mod handout;
 mod help;
 mod hints;
-mod lab_copies;
-mod lab_name;
-mod next;
-mod nodes;
 mod overview;
-mod progress;
 mod quiz;
-mod rebuild;
-mod repo;
 mod score;
-mod scoring;
 mod show;
-mod source;
-mod update;
 mod watch;
 
 use std::path::PathBuf;
@@ -38,11 +20,12 @@ use std::process::ExitCode;
 
 use anyhow::Result;
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
-use regions::{region, scanner};
+use node_control::commands;
+use repository::lab_copies;
+use repository::lab_name::{self, LabName};
+use repository::repo::{self, Repo};
 
 use self::answers::Other;
-use self::lab_name::LabName;
-use self::repo::Repo;
 
 /// The workbook's command-line tool. Without a command, it shows your progress and the next exercise.
 #[derive(Parser)]
@@ -152,7 +135,7 @@ enum Task {
         folder: PathBuf,
     },
     /// Serve the book and run a six-node cluster until Ctrl-C
-    Start(nodes::start::Options),
+    Start(commands::start::Options),
     /// Prepare this terminal for a section of the book: eval "$(cargo workbook scratch NAME)"
     ///
     /// This stops the workbook's nodes, and the servers that run in its scratch folders. It then enters a new
@@ -168,11 +151,11 @@ enum Task {
     },
     /// Start, crash or partition background nodes: a pair, star, tree, chain, Sentinel group or cluster
     #[command(subcommand)]
-    Cluster(nodes::cluster::Task),
+    Cluster(commands::cluster::Task),
     /// Attack your code and its promises in running nodes, or test your own client (`drill client`)
-    Drill(nodes::drill::Options),
+    Drill(drill_runner::Options),
     /// Start nodes that break one promise of a chapter, and find out which
-    Riddle(nodes::riddle::Options),
+    Riddle(commands::riddle::Options),
     /// Build everything that a class needs: the book, the nodes, the drills and the labs' tests
     ///
     /// Later builds take seconds and work offline.
@@ -193,7 +176,7 @@ enum Task {
     },
     /// For authors: generate and check the labs
     #[command(subcommand)]
-    Author(author::Task),
+    Author(authoring::Task),
 }
 
 fn main() -> ExitCode {
@@ -207,8 +190,10 @@ fn main() -> ExitCode {
     exit_on_failed_output(matches!(cli, Ok(Cli { command: Some(Task::Score { .. }), .. })));
     let cli = cli.unwrap_or_else(|error| exit_with_help(&error));
     let done = match cli.command {
-        Some(Task::New { folder }) => update::new(&folder).map(|()| true),
-        Some(Task::Cluster(nodes::cluster::Task::Log(options))) => nodes::log::run(&options).map(|()| true),
+        Some(Task::New { folder }) => updater::new(&folder).map(|()| true),
+        Some(Task::Cluster(commands::cluster::Task::Log(options))) => {
+            node_control::logs::run(&options).map(|()| true)
+        }
         command => Repo::find().and_then(|repo| run(&repo, command)),
     };
     match done {
@@ -260,7 +245,7 @@ const BROKEN_PIPE: &[i32] = if cfg!(windows) { &[109, 232] } else { &[32] };
 
 /// Runs a command. Returns false if it found a failure, which gives exit code 1.
 fn run(repo: &Repo, task: Option<Task>) -> Result<bool> {
-    update::repair_handout(repo)?;
+    updater::repair_handout(repo)?;
     let done = |()| true;
     match task {
         None => overview::overview(repo).map(done),
@@ -284,28 +269,33 @@ fn run(repo: &Repo, task: Option<Task>) -> Result<bool> {
             answers::diff(repo, lab, other).map(done)
         }
         Some(Task::Update { check }) => {
-            update::update(repo, check, nodes::programs::refresh_reference).map(done)
+            updater::update(repo, check, node_control::programs::refresh_reference).map(done)
         }
-        Some(Task::New { folder }) => update::new(&folder).map(done),
-        Some(Task::Start(options)) => nodes::start::start(repo, &options).map(done),
+        Some(Task::New { folder }) => updater::new(&folder).map(done),
+        Some(Task::Start(options)) => commands::start::start(repo, &options).map(done),
         #[cfg(unix)]
-        Some(Task::Scratch { name, keep }) => nodes::scratch::scratch(repo, name.as_deref(), keep).map(done),
+        Some(Task::Scratch { name, keep }) => {
+            commands::scratch::scratch(repo, name.as_deref(), keep).map(done)
+        }
         #[cfg(not(unix))]
         Some(Task::Scratch { .. }) => {
             anyhow::bail!("`scratch` works on macOS and Linux. On Windows, use WSL")
         }
-        Some(Task::Drill(options)) => nodes::drill::run(repo, &options),
-        Some(Task::Riddle(options)) => nodes::riddle::run(repo, &options),
-        Some(Task::Cluster(task)) => nodes::cluster::run(repo, &task).map(done),
-        Some(Task::Prepare { ahead: true, .. }) => nodes::build_ahead::run(repo).map(done),
-        Some(Task::Prepare { labs, .. }) => nodes::prepare::prepare(repo, &labs).map(done),
-        Some(Task::Supervise { command }) => nodes::start::supervise(&command),
-        Some(Task::Author(task)) => author::run(repo, &task),
+        Some(Task::Drill(options)) => drill_runner::run(repo, &options),
+        Some(Task::Riddle(options)) => commands::riddle::run(repo, &options),
+        Some(Task::Cluster(task)) => commands::cluster::run(repo, &task).map(done),
+        Some(Task::Prepare { ahead: true, .. }) => commands::build_ahead::run(repo).map(done),
+        Some(Task::Prepare { labs, .. }) => commands::prepare::prepare(repo, &labs).map(done),
+        Some(Task::Supervise { command }) => commands::start::supervise(&command),
+        Some(Task::Author(task)) => authoring::run(repo, &task),
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use regions::region;
+    use repository::exercises;
+
     use super::*;
 
     #[test]

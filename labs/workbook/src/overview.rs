@@ -4,15 +4,15 @@ use anyhow::Result;
 use colored::Colorize;
 use formats::report::{Cost, Report, Star};
 use lessons::questions;
+use repository::evening_route::{self, CAPSTONE, EXPERIMENT, TO_BREAK};
+use repository::exercises::{self, Exercise};
+use repository::next::{current_with, next, next_from};
+use repository::progress::{self, Progress, history};
+use repository::repo::{self, Lab, Repo};
 use terminal::say;
 
 use crate::checkpoint;
 use crate::evening::Evening;
-use crate::evening_route::{self, CAPSTONE, EXPERIMENT, TO_BREAK};
-use crate::exercises::{self, Exercise};
-use crate::next::{current_with, next, next_from};
-use crate::progress::{self, Progress, history};
-use crate::repo::{self, Lab, Repo};
 
 pub(crate) fn overview(repo: &Repo) -> Result<()> {
     // Save the results of any `cargo test` runs since the last command.
@@ -100,7 +100,7 @@ fn score_first() {
 /// Says how to work on an exercise. The `filter` is appended to the command that scores its lab.
 pub(crate) fn instructions(repo: &Repo, lab: &Lab, exercise: &Exercise, filter: &str) {
     say!("        read the book, {}", exercise.chapter);
-    say!("        write    {}", repo::here().show(crate::source::file_of(repo, lab, exercise)));
+    say!("        write    {}", repo::here().show(repository::source::file_of(repo, lab, exercise)));
     say!("        score    cargo test -p {}{filter}", lab.package());
     say!("        stuck?   cargo workbook hint {}\n", exercise.id);
 }

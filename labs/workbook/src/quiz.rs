@@ -8,11 +8,10 @@ use anyhow::{Context, Result, ensure};
 use colored::Colorize;
 use lessons::questions::{self, Choice, Question, parse_number};
 use lessons::review::{Priority, ROUND};
-
-use crate::exercises;
-use crate::lab_name::LabName;
-use crate::progress::Progress;
-use crate::repo::Repo;
+use repository::exercises;
+use repository::lab_name::LabName;
+use repository::progress::Progress;
+use repository::repo::Repo;
 
 /// Choices are labelled with letters, because many answers are numbers.
 const LETTERS: [&str; 4] = ["a", "b", "c", "d"];
@@ -188,9 +187,10 @@ impl Dialogue<'_> {
 
 #[cfg(test)]
 mod tests {
+    use repository::fixture::small_workbook;
+    use repository::progress::LastScore;
+
     use super::*;
-    use crate::fixture::small_workbook;
-    use crate::progress::LastScore;
 
     /// What a quiz prints when the learner types this.
     fn play(repo: &Repo, name: &str, mut typed: &[u8], now: u64) -> Result<String> {

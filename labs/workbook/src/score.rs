@@ -3,16 +3,17 @@
 use anyhow::Result;
 use formats::report::{Report, State, Understanding};
 use lessons::questions::{self, Question};
+use repository::evening_route;
+use repository::exercises::require;
+use repository::lab_name::LabName;
+use repository::next::default_lab;
+use repository::progress::Progress;
+use repository::repo::Repo;
+use repository::scoring::{named_exercises, score};
 use serde_json::Value;
 
 use crate::evening::Evening;
-use crate::exercises::require;
-use crate::lab_name::LabName;
-use crate::next::default_lab;
-use crate::progress::Progress;
-use crate::repo::Repo;
-use crate::scoring::{named_exercises, score};
-use crate::{evening_route, overview};
+use crate::overview;
 
 /// Scores the named labs and exercises, all labs, or the current lab. Returns true if everything passes. With
 /// `all`, exercises that are not started do not count as failures.
@@ -81,7 +82,7 @@ mod tests {
 
     #[test]
     fn the_json_report_includes_quiz_results() {
-        let (_folder, repo) = crate::fixture::small_workbook();
+        let (_folder, repo) = repository::fixture::small_workbook();
         let mut progress = Progress::default();
         progress.questions.entry("first".into()).or_default().streak = 1;
         let score = |id: &str, state| Score { id: id.into(), state, ..Score::default() };

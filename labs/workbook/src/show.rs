@@ -13,15 +13,14 @@ use std::{env, thread};
 use anyhow::{Context, Result};
 use colored::Colorize;
 use formats::run::{FailedRun, GOAL_REACHED, OVER_BUDGET};
+use node_control::programs::book_server;
+use repository::exercises::{self, Exercise};
+use repository::lab_name::LabName;
+use repository::repo::{self, Repo};
+use repository::{next, scoring};
 use serde::Deserialize;
 use terminal::say;
 use trace::Trace;
-
-use crate::exercises::{self, Exercise};
-use crate::lab_name::LabName;
-use crate::nodes::book_server;
-use crate::repo::{self, Repo};
-use crate::{next, scoring};
 
 /// The number of context lines around the divergence, unless `--all` is given.
 const BEFORE: usize = 12;

@@ -9,13 +9,14 @@ use std::time::Duration;
 
 use anyhow::Result;
 use colored::Colorize;
+use repository::exercises;
+use repository::lab_name::LabName;
+use repository::repo::{self, Lab, Repo};
+use repository::scoring::{self, Output};
 use terminal::say;
 
 use self::poll::Poller;
-use crate::lab_name::LabName;
-use crate::repo::{self, Lab, Repo};
-use crate::scoring::{self, Output};
-use crate::{exercises, hints, score};
+use crate::{hints, score};
 
 /// An editor saves in several steps, so wait until there has been no change for this long.
 const QUIET: Duration = Duration::from_millis(40);

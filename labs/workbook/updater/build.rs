@@ -1,12 +1,12 @@
-//! Packs the whole workbook into a release build of this program, for `workbook new` and `workbook update`.
+//! Packs the whole workbook into a release build of `workbook`, for `workbook new` and `workbook update`.
 
 use std::env;
 use std::fs;
 use std::path::Path;
 
 #[cfg(feature = "packed")]
-#[path = "src/update/file_tree.rs"]
-#[allow(dead_code, reason = "the program unpacks with it")]
+#[path = "src/file_tree.rs"]
+#[allow(dead_code, unreachable_pub, reason = "the library unpacks with it")]
 mod file_tree;
 
 fn main() {
@@ -16,7 +16,7 @@ fn main() {
     fs::write(&archive, []).expect("the archive can be written");
     #[cfg(feature = "packed")]
     if env::var("PROFILE").is_ok_and(|profile| profile == "release") {
-        let root = Path::new(&env::var_os("CARGO_MANIFEST_DIR").unwrap_or_default()).join("../..");
+        let root = Path::new(&env::var_os("CARGO_MANIFEST_DIR").unwrap_or_default()).join("../../..");
         let files = file_tree::FileTree::of_folder(&root).expect("the workbook can be read");
         for path in files.0.keys() {
             println!("cargo::rerun-if-changed={}", root.join(path).display());

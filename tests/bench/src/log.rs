@@ -12,8 +12,8 @@ use std::path::Path;
 use anyhow::{Context, Result, ensure};
 use chrono::DateTime;
 use clap::Args;
+use log_reader::{Layout, Reader};
 use system::wait;
-use workbook::log::{Layout, Reader};
 
 use crate::measure::{in_turn, median, peak_resident};
 

@@ -1,6 +1,6 @@
 //! Fuzzes the reader behind `cargo workbook cluster log`.
 
-use workbook::log::{Account, Layout, Reader};
+use log_reader::{Account, Layout, Reader};
 
 /// Reads `data` as several logs, which are separated by form feeds. The first line of each is its path.
 pub fn read(mut reader: Reader, data: &[u8]) -> Account {

@@ -8,7 +8,7 @@ use fuzz::dump::VERSION;
 use fuzz::{TARGETS, mutate};
 use keyspace::Keyspace;
 use keyspace::rdb::{Options, crc64, load, restore};
-use workbook::log::Reader;
+use log_reader::Reader;
 
 /// Mutations per seed. `FUZZ_MUTATIONS` overrides it.
 const MUTATIONS: u64 = 250;

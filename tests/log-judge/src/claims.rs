@@ -9,8 +9,8 @@ mod roles;
 use std::collections::BTreeSet;
 
 use core_types::Broken;
+use log_reader::{Account, Conclusion, Cost, Finding, Node, StepId};
 use sim::{HostId, Tally};
-use workbook::log::{Account, Conclusion, Cost, Finding, Node, StepId};
 
 use crate::files::Files;
 use crate::truth::{Line, Step, Truth};

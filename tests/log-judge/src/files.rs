@@ -5,8 +5,8 @@ use std::path::Path;
 
 use chrono::DateTime;
 use core_types::Rng;
+use log_reader::{Account, FORMAT, Reader};
 use sim::HostId;
-use workbook::log::{Account, FORMAT, Reader};
 
 use crate::truth::{Line, Step, Truth};
 

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use core_types::Broken;
+use log_reader::{Finding, LastRole, Node};
 use sim::{HostId, Tally};
-use workbook::log::{Finding, LastRole, Node};
 
 use crate::claims::Case;
 use crate::truth::{State, Step};

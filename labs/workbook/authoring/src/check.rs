@@ -1,18 +1,21 @@
 //! `cargo workbook author check`: what CI requires of every lab.
 
+mod book;
+mod hint_topics;
+pub(crate) mod questions;
+mod quoted_runs;
+
 use std::collections::BTreeSet;
 
 use anyhow::Result;
 use formats::report::State;
-
-use super::{book, generate, hint_topics, questions, quoted_runs};
-use crate::exercises::{self, Exercise};
-use crate::handout::Handout;
-use crate::repo::{self, Lab, Repo};
-use crate::{scoring, source};
+use repository::exercises::{self, Exercise};
+use repository::handout::Handout;
+use repository::repo::{self, Lab, Repo};
+use repository::{generate, scoring, source};
 
 /// The problems found, one sentence each.
-pub(super) type Problems = Vec<String>;
+pub(crate) type Problems = Vec<String>;
 
 /// Prints all problems, and returns true if there are none. Checks the files first, and builds the labs in
 /// `scored` only if all files are valid.

@@ -7,10 +7,9 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
 use formats::report::{Design, Report, Score, State};
+use repository::repo::{self, Repo};
+use repository::{exercises, source};
 use serde::Deserialize;
-
-use crate::repo::{self, Repo};
-use crate::{exercises, source};
 
 const MIN_NAME_WIDTH: usize = 10;
 

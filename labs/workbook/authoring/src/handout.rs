@@ -4,13 +4,13 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context, Result};
+use repository::handout::Handout;
+use repository::repo::Repo;
 use terminal::say;
+use updater::git;
+use updater::sealing::make;
 
-use super::{check, leaks};
-use crate::handout::Handout;
-use crate::repo::Repo;
-use crate::update::git;
-use crate::update::sealing::make;
+use crate::{check, leaks};
 
 /// Makes the handout and searches it for leaks. If `try_it`, also builds and scores it. Returns true on
 /// success.
@@ -51,9 +51,9 @@ fn tracked(repo: &Repo) -> Result<Vec<PathBuf>> {
 
 #[cfg(test)]
 mod tests {
+    use repository::{exercises, generate};
+
     use super::*;
-    use crate::author::generate;
-    use crate::exercises;
 
     /// This test is skipped without git and inside a handout, because it cannot make a handout there.
     #[test]

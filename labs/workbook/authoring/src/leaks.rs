@@ -9,10 +9,9 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
-
-use crate::exercises;
-use crate::region;
-use crate::repo::{self, Repo};
+use regions::region;
+use repository::exercises;
+use repository::repo::{self, Repo};
 
 /// A single matching line of at least this length is a leak. Accidental matches were shorter when measured.
 const LONG: usize = 60;

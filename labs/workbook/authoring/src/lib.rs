@@ -1,36 +1,28 @@
 //! The author's tools: they generate files, and check that each exercise works.
+//!
+//! This crate is internal to `cargo workbook`, so any release may change its items.
 
-pub(crate) mod book;
-pub(crate) mod catalog;
 mod check;
 mod class;
-mod core_only;
-pub(crate) mod generate;
 pub(crate) mod handout;
-mod hint_topics;
 mod leaks;
 mod mistakes;
 mod mutants;
-mod patches;
-mod questions;
-mod quoted_runs;
 pub(crate) mod releases;
-mod shim;
-mod starter_comments;
 mod suite_runner;
 
 use std::path::PathBuf;
 
 use anyhow::{Result, bail};
 use clap::Subcommand;
-
-use crate::handout::Handout;
-use crate::lab_name::LabName;
-use crate::repo::{Lab, Repo};
+use repository::generate;
+use repository::handout::Handout;
+use repository::lab_name::LabName;
+use repository::repo::{Lab, Repo};
 
 /// The `author` subcommands.
 #[derive(Subcommand)]
-pub(crate) enum Task {
+pub enum Task {
     /// Generate starters, shims and catalogs from the solutions
     Generate,
     /// Check that generated files are up to date, that untouched labs score 0, and that all solutions pass
@@ -103,7 +95,7 @@ pub(crate) enum Task {
 }
 
 /// Runs a subcommand. Returns false if it found problems.
-pub(crate) fn run(repo: &Repo, task: &Task) -> Result<bool> {
+pub fn run(repo: &Repo, task: &Task) -> Result<bool> {
     let is_for_a_handout = matches!(task, Task::Check { .. } | Task::Class { .. });
     if !is_for_a_handout && Handout::load(repo)?.is_some() {
         bail!(
@@ -138,7 +130,8 @@ pub(crate) fn run(repo: &Repo, task: &Task) -> Result<bool> {
         }
         Task::Release { commit } => releases::record(repo, commit).map(|()| true),
         Task::Handout { directory, key, try_it } => {
-            let key = key.clone().map(|key| if key.is_empty() { crate::handout::new_key() } else { key });
+            let key =
+                key.clone().map(|key| if key.is_empty() { repository::handout::new_key() } else { key });
             handout::handout(repo, directory, key.as_deref(), *try_it)
         }
         Task::Search { directory } => leaks::report(repo, directory),

@@ -1,26 +1,28 @@
 //! `cargo workbook author mistakes`: proof that each known wrong answer is caught and named.
 //!
 //! For each lab, a crate is generated under `target/mistakes`. It is the solution, but each region has
-//! [suite_runner](crate::author::suite_runner). The crate is built once. A first run without a mistake must
+//! [suite_runner](crate::suite_runner). The crate is built once. A first run without a mistake must
 //! pass. Then each mistake gets a run: only that mistake's exercise must fail, with the recorded fingerprint.
 //!
 //! The first run also records which exercises use which regions. A mistake cannot change an exercise that
 //! does not use its region, so such exercises are skipped. In a lab with independent answers, this saves most
 //! of the work.
 
+mod core_only;
+pub(crate) mod patches;
+
 use std::collections::BTreeMap;
 
 use anyhow::{Context, Result, bail};
 use formats::report::{Report, Score, State};
 use regions::copy::{Choice, Source};
+use repository::exercises;
+use repository::generate::catalog::{self, Failure};
+use repository::lab_copies::Purpose;
+use repository::repo::{self, Lab, Repo};
 
-use crate::author::catalog::Failure;
-use crate::author::questions::wrong_choices;
-use crate::author::suite_runner::{self, Runner};
-use crate::author::{catalog, core_only, patches};
-use crate::exercises;
-use crate::lab_copies::Purpose;
-use crate::repo::{self, Lab, Repo};
+use crate::check::questions::wrong_choices;
+use crate::suite_runner::{self, Runner};
 
 /// The timeout for a mistake that loops forever (none does at present). It is high so that slow node
 /// simulations on a busy machine do not reach it.
@@ -100,7 +102,7 @@ pub(crate) fn mistakes(repo: &Repo, lab: &Lab, record: bool, sample: bool) -> Re
 }
 
 /// Records these fingerprints, which are keyed by exercise and mistake.
-pub(super) fn write_catalog(
+pub(crate) fn write_catalog(
     repo: &Repo,
     lab: &Lab,
     needs: impl Fn(&str) -> Option<Vec<String>>,
@@ -115,7 +117,7 @@ pub(super) fn write_catalog(
 }
 
 /// The fingerprint of the failure, if exactly this exercise failed.
-pub(super) fn caught(report: &Report, id: &str) -> Result<String> {
+pub(crate) fn caught(report: &Report, id: &str) -> Result<String> {
     let own =
         report.exercises.iter().find(|score| score.id == id).context("the exercise is not in the suite")?;
     if let Some(other) = report.open().find(|score| score.id != id) {
@@ -130,12 +132,12 @@ pub(super) fn caught(report: &Report, id: &str) -> Result<String> {
 }
 
 /// The name of the known mistake that the verdict gives as the cause.
-pub(super) fn cause(score: &Score) -> Option<&String> {
+pub(crate) fn cause(score: &Score) -> Option<&String> {
     score.diagnosis.as_ref()?.mistake.as_ref()
 }
 
 /// Reports another mistake of the exercise that has the same fingerprint.
-pub(super) fn same_fingerprint(
+pub(crate) fn same_fingerprint(
     found: &BTreeMap<(String, String), Failure>,
     id: &str,
     fingerprint: &str,
@@ -144,7 +146,7 @@ pub(super) fn same_fingerprint(
     same.map(|((_, name), _)| format!("has the same fingerprint as {name}: \"{fingerprint}\""))
 }
 
-pub(super) fn changed_fingerprint(expected: &str, fingerprint: &str) -> String {
+pub(crate) fn changed_fingerprint(expected: &str, fingerprint: &str) -> String {
     if expected.is_empty() {
         return "its fingerprint is not recorded; run `cargo workbook author mistakes --record`".to_string();
     }

@@ -12,13 +12,13 @@ use std::{env, fs};
 
 use anyhow::{Context, Result};
 use formats::report::{Score, State};
+use regions::region;
+use repository::repo::{self, Repo};
+use repository::scoring;
 use serde::Deserialize;
-
-use crate::repo::{self, Repo};
-use crate::update::file_tree::{File, FileTree};
-use crate::update::releases::{ANSWERS, Base, FOLDER, Release, Releases, is_learners};
-use crate::update::{answers, embedded_release, git, plan};
-use crate::{region, scoring};
+use updater::file_tree::{File, FileTree};
+use updater::releases::{ANSWERS, Base, FOLDER, Release, Releases, is_learners};
+use updater::{answers, embedded_release, git, plan};
 
 /// `answers/wrong.toml`. It is not part of `releases.toml`, because released programs reject new keys there.
 #[derive(Deserialize)]
@@ -44,7 +44,7 @@ impl WrongAnswer {
 }
 
 /// Stores the files that later updates from this commit need.
-pub(super) fn record(repo: &Repo, commit: &str) -> Result<()> {
+pub(crate) fn record(repo: &Repo, commit: &str) -> Result<()> {
     let git =
         git::Git::of(&repo.root).context("a release is a commit, and this folder is not a git clone")?;
     let tree = git.tree(commit)?;
@@ -90,7 +90,7 @@ struct Learner {
 /// Updates each simulated learner to this release in `folder`, a copy of this tree. The copy is kept, with
 /// the last release's reference answers in its labs. Returns true if all exercises pass, except those
 /// declared as changed or wrong. A `sample` has only the oldest and the newest release.
-pub(super) fn check(repo: &Repo, folder: &Path, sample: bool) -> Result<bool> {
+pub(crate) fn check(repo: &Repo, folder: &Path, sample: bool) -> Result<bool> {
     let release = embedded_release::around(repo)?;
     release.write_changes(folder)?;
     let copy = Repo::open(&std::path::absolute(folder)?)?;
@@ -226,6 +226,6 @@ fn score(
     Ok(good)
 }
 
-pub(super) fn default_folder(repo: &Repo) -> PathBuf {
+pub(crate) fn default_folder(repo: &Repo) -> PathBuf {
     env::var_os("CARGO_TARGET_DIR").map_or_else(|| repo.path("target"), PathBuf::from).join("releases")
 }

@@ -11,14 +11,13 @@ use formats::report::{Report, Stars};
 use formats::run::FailedRun;
 use regions::copy::{self, CHOSEN, Choice, Fallback, Generator, Source};
 use regions::files::write_if_changed;
+use repository::cargo::{self, cargo};
+use repository::exercises::Exercise;
+use repository::generate::shim;
+use repository::lab_copies::Purpose;
+use repository::repo::{self, Lab, Repo};
+use repository::scoring;
 use serde_json::Value;
-
-use super::shim;
-use crate::cargo::{self, cargo};
-use crate::exercises::Exercise;
-use crate::lab_copies::Purpose;
-use crate::repo::{self, Lab, Repo};
-use crate::scoring;
 
 /// The folder of the marker files, inside the copy.
 const MARKS: &str = "reached";

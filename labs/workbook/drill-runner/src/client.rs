@@ -11,21 +11,21 @@ use std::sync::mpsc::{self, Receiver, TryRecvError};
 use std::thread;
 
 use anyhow::{Context, Result, ensure};
+use node_control::folders::{CLIENTS_FOLDER, nodes_folder};
+use node_control::lifecycle::{cluster_members, sentinels};
+use node_control::process::{EXIT_WITH_PARENT, log_tail};
+use node_control::programs::Programs;
+use node_control::topology::Node;
+use node_control::wait::wait_until;
+use repository::repo::Repo;
 use serde::Deserialize;
 
-use super::is_interrupted;
-use super::node_failure::{Pulse, Watchdog};
-use super::record::{Account, Record, Write};
-use crate::nodes::folders::{CLIENTS_FOLDER, nodes_folder};
-use crate::nodes::process::EXIT_WITH_PARENT;
-use crate::nodes::programs::Programs;
-use crate::nodes::shape::Node;
-use crate::nodes::wait::wait_until;
-use crate::nodes::{cluster_members, log_tail, sentinels};
-use crate::repo::Repo;
+use crate::is_interrupted;
+use crate::node_failure::{Pulse, Watchdog};
+use crate::record::{Account, Record, Write};
 
 /// The number of lists that the client writes to in turn.
-pub(super) const LISTS: usize = 16;
+pub(crate) const LISTS: usize = 16;
 
 /// Seconds between two writes.
 const INTERVAL: &str = "0.01";
@@ -48,7 +48,7 @@ enum Line {
 }
 
 /// A child process that is killed when it goes out of scope.
-pub(super) struct Process(pub(super) Child);
+pub(crate) struct Process(pub(crate) Child);
 
 impl Drop for Process {
     fn drop(&mut self) {
@@ -64,7 +64,7 @@ fn working_directory(log: &Path) -> io::Result<PathBuf> {
 }
 
 /// Starts `ha-cli --cluster`, with all output in `log`.
-pub(super) fn start_tool(
+pub(crate) fn start_tool(
     mut command: Command,
     name: &str,
     log: &Path,
@@ -78,7 +78,7 @@ pub(super) fn start_tool(
 }
 
 /// Makes a cluster of new nodes. The tool would wait for ever for a node that has failed.
-pub(super) fn create_cluster(
+pub(crate) fn create_cluster(
     repo: &Repo,
     programs: &Programs,
     nodes: &[Node],
@@ -112,14 +112,14 @@ pub(super) fn create_cluster(
     Ok(())
 }
 
-pub(super) struct Client {
+pub(crate) struct Client {
     process: Process,
     lines: Receiver<Line>,
 }
 
 impl Client {
     /// Starts writing to these nodes. Errors go to `log`.
-    pub(super) fn start(
+    pub(crate) fn start(
         mut command: Command,
         nodes: &[Node],
         log: &Path,
@@ -154,7 +154,7 @@ impl Client {
     }
 
     /// Adds the client's output to the record. Returns false if the client exited without its final report.
-    pub(super) fn report(&self, record: &mut Record) -> bool {
+    pub(crate) fn report(&self, record: &mut Record) -> bool {
         loop {
             match self.lines.try_recv() {
                 Ok(Line::Write(write)) => record.writes.push(write),
@@ -166,7 +166,7 @@ impl Client {
     }
 
     /// Tells the client to stop writing and read everything back.
-    pub(super) fn finish(&mut self) {
+    pub(crate) fn finish(&mut self) {
         drop(self.process.0.stdin.take());
     }
 }

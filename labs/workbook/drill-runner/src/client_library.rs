@@ -16,21 +16,21 @@ use std::env;
 use anyhow::{Context, Result, bail, ensure};
 use clap::Args;
 use colored::Colorize;
+use node_control::folders::nodes_folder;
+use repository::repo::Repo;
 use terminal::say;
 
 use self::deployment::Shape;
 use self::fault::Fault;
 use self::report::Row;
-use super::program_testbed::{self, Executable, Testbed};
-use super::{is_interrupted, with_cleanup};
-use crate::nodes::folders::nodes_folder;
-use crate::repo::Repo;
+use crate::program_testbed::{self, Executable, Testbed};
+use crate::{is_interrupted, with_cleanup};
 
 /// The options that only `drill client` has.
 #[derive(Args, Clone, Debug, Default, PartialEq, Eq)]
 #[group(id = "client")]
 #[command(next_help_heading = "For `drill client`")]
-pub(super) struct Options {
+pub(crate) struct Options {
     /// The kind of deployment that your application uses (default: sentinel)
     #[arg(long, value_enum)]
     shape: Option<Shape>,
@@ -48,7 +48,7 @@ pub(super) struct Options {
 }
 
 /// Plays the faults, and prints the report. Returns false if the program fails one, or cannot be drilled.
-pub(super) fn run(repo: &Repo, options: &super::Options) -> Result<bool> {
+pub(crate) fn run(repo: &Repo, options: &crate::Options) -> Result<bool> {
     let Options { shape, faults, command } = &options.client;
     ensure!(
         !command.is_empty(),

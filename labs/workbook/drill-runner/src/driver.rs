@@ -7,34 +7,38 @@ use std::time::Duration;
 
 use colored::Colorize;
 use core_types::Frame;
+use log_reader::Change;
+use node_control::discovery::pid_files;
+use node_control::folders::{log_path, nodes_folder};
+use node_control::lifecycle::{self, storage};
+use node_control::logs::Follower;
+use node_control::process::log_tail;
+use node_control::programs::Programs;
+use node_control::status::combined;
+use node_control::status::exercise_calls::{self, Credit};
+use node_control::topology::{Node, Plan};
+use node_control::wait::{now, wait_until};
+use node_control::{client, partition, ports};
+use repository::repo::Repo;
 
-use super::client::{Client, LISTS, create_cluster, start_tool};
-use super::health::{self, Member, Problem};
-use super::narration::Narration;
-use super::node_failure::Watchdog;
-use super::record::{Outcome, Phase, Record, Write};
-use super::stages::{Incident, Stage};
-use super::{is_interrupted, report};
-use crate::nodes::exercise_calls::{self, Credit};
-use crate::nodes::folders::{log_path, nodes_folder};
-use crate::nodes::log::Follower;
-use crate::nodes::programs::Programs;
-use crate::nodes::shape::{Node, Plan};
-use crate::nodes::wait::{now, wait_until};
-use crate::nodes::{client, combined_status, lifecycle, log_tail, partition, pid_files, ports, storage};
-use crate::repo::Repo;
-use workbook::log::Change;
+use crate::client::{Client, LISTS, create_cluster, start_tool};
+use crate::health::{self, Member, Problem};
+use crate::narration::Narration;
+use crate::node_failure::Watchdog;
+use crate::record::{Outcome, Phase, Record, Write};
+use crate::stages::{Incident, Stage};
+use crate::{is_interrupted, report};
 
 /// The timeouts of one step. Each allows three elections: after a split vote, a cluster retries in 20 s, and
 /// sentinels in 40 s.
-pub(super) const LIMIT: Duration = Duration::from_secs(70);
-pub(super) const SENTINEL_LIMIT: Duration = Duration::from_secs(110);
+pub(crate) const LIMIT: Duration = Duration::from_secs(70);
+pub(crate) const SENTINEL_LIMIT: Duration = Duration::from_secs(110);
 
 /// A reshard saves `nodes.conf` hundreds of times, which takes long on a slow disk.
 const RESHARD_LIMIT: Duration = Duration::from_secs(300);
 
 /// The minimum number of polls before a timeout. It extends the wait on an overloaded or suspended machine.
-pub(super) const MIN_POLLS: u32 = 100;
+pub(crate) const MIN_POLLS: u32 = 100;
 
 /// The client has one list in each slot range of this size, so a reshard moves one list.
 const MOVED_SLOTS: usize = 16384 / LISTS;
@@ -44,7 +48,7 @@ const IN_RESHARD: [(u32, u32); 3] = [(8, 6), (8, 7), (8, 8)];
 
 /// Starts the nodes of a stage, and runs its incidents until the nodes fail to recover from one. The nodes
 /// are left running.
-pub(super) fn play(repo: &Repo, programs: &Programs, stage: &Stage, narration: &Narration) -> Record {
+pub(crate) fn play(repo: &Repo, programs: &Programs, stage: &Stage, narration: &Narration) -> Record {
     let nodes = stage.plan.nodes();
     let redis = nodes.iter().find(|node| node.is_redis).zip(stage.redis.as_ref());
     let redis = redis.map(|(node, version)| format!("{} is {version}", node.name));
@@ -400,7 +404,7 @@ impl Driver<'_> {
         if is_interrupted() {
             return String::new();
         }
-        let table = combined_status::state(self.repo, &self.plan);
+        let table = combined::state(self.repo, &self.plan);
         self.narration.detail(&format!("\n  {heading}\n\n{}", table.lines(None).join("\n")));
         format!("\n{}\n", table.lines(terminal::columns()).join("\n"))
     }

@@ -14,17 +14,17 @@ use anyhow::{Context, Result, ensure};
 use colored::Colorize;
 use formats::report::State;
 use lessons::programs::{LAB, Program, REPLICA, SENTINEL};
+use node_control::folders::nodes_folder;
+use node_control::topology::{Plan, Shape};
+use repository::repo::Repo;
+use repository::{cargo, scoring};
 use terminal::say;
 
-use super::program_testbed::{self, Executable, Testbed};
-use super::{Options, is_interrupted, with_cleanup};
-use crate::nodes::folders::nodes_folder;
-use crate::nodes::shape::{Plan, Shape};
-use crate::repo::Repo;
-use crate::{cargo, scoring};
+use crate::program_testbed::{self, Executable, Testbed};
+use crate::{Options, is_interrupted, with_cleanup};
 
 /// Drills the finished ones among these programs. Returns false if one fails, or if none is finished.
-pub(super) fn run(repo: &Repo, selected: &[Program], options: &Options) -> Result<bool> {
+pub(crate) fn run(repo: &Repo, selected: &[Program], options: &Options) -> Result<bool> {
     ensure!(
         !options.keep,
         "this drill stops each program together with its nodes, so it has no --keep. Chapter {LAB} shows how \

@@ -3,15 +3,16 @@
 use std::{fmt, io};
 
 use ::client::cluster_nodes::NodeLine;
+use node_control::client;
+use node_control::client::cluster_view::View;
+use node_control::lifecycle::sentinels;
+use node_control::topology::Node;
 
-use super::node_failure::NodeFailure;
-use crate::nodes::cluster_view::View;
-use crate::nodes::shape::Node;
-use crate::nodes::{client, sentinels};
+use crate::node_failure::NodeFailure;
 
 /// Why the nodes are not healthy. Nodes are identified by name.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Problem {
+pub(crate) enum Problem {
     Silent(String),
     NoSuccessor,
     TooManyMasters(Vec<String>),
@@ -40,7 +41,7 @@ pub(super) enum Problem {
 impl Problem {
     /// An I/O error means that the system has refused the drill a file or a process. Any other error comes
     /// from a program that did run, perhaps with the learner's code.
-    pub(super) fn at_startup(error: &anyhow::Error) -> Problem {
+    pub(crate) fn at_startup(error: &anyhow::Error) -> Problem {
         let message = format!("{error:#}");
         if error.is::<io::Error>() || error.is::<regions::Error>() {
             Problem::Operation(message)
@@ -92,10 +93,10 @@ impl fmt::Display for Problem {
 
 /// A data node and its role.
 #[derive(Clone, Debug)]
-pub(super) struct Member {
-    pub(super) node: Node,
+pub(crate) struct Member {
+    pub(crate) node: Node,
     /// The port of the node's master, if the node is a replica.
-    pub(super) follows: Option<u16>,
+    pub(crate) follows: Option<u16>,
     is_link_up: bool,
 }
 
@@ -104,7 +105,7 @@ fn silent(node: &Node) -> Problem {
 }
 
 /// Checks the roles of the nodes that should be working, and returns the data nodes among them.
-pub(super) fn check(nodes: &[Node]) -> Result<Vec<Member>, Problem> {
+pub(crate) fn check(nodes: &[Node]) -> Result<Vec<Member>, Problem> {
     let member = |node: &Node| {
         let info = client::ask(node.port, "INFO replication").map_err(|_| silent(node))?;
         let follows = client::field(&info, "master_port").and_then(|port| port.parse().ok());
@@ -141,7 +142,7 @@ fn check_roles(members: &[Member], shards: usize) -> Result<(), Problem> {
 
 /// The top-level master of the node on this port. `None` if a link on the path is down, or the path is a
 /// cycle.
-pub(super) fn master_of(members: &[Member], mut port: u16) -> Option<&Node> {
+pub(crate) fn master_of(members: &[Member], mut port: u16) -> Option<&Node> {
     for _ in members {
         let member = members.iter().find(|member| member.node.port == port)?;
         match member.follows {
@@ -199,14 +200,14 @@ fn check_cluster(nodes: &[Node]) -> Result<(), Problem> {
 }
 
 /// Checks that a master that is cut off from the majority has stopped serving.
-pub(super) fn check_stopped(node: &Node) -> Result<(), Problem> {
+pub(crate) fn check_stopped(node: &Node) -> Result<(), Problem> {
     let view = View::of(node.port).ok_or_else(|| silent(node))?;
     if view.serves { Err(Problem::StillServing(node.name.clone())) } else { Ok(()) }
 }
 
 /// Checks that every replica has all the data that its master had a moment ago. The client only appends, so
 /// each of the master's lists must be a prefix of the replica's list, which is read later.
-pub(super) fn check_data(members: &[Member]) -> Result<(), Problem> {
+pub(crate) fn check_data(members: &[Member]) -> Result<(), Problem> {
     let read = |node: &Node, command: &str| {
         let ask = if node.in_cluster { client::ask_list_read_only } else { client::ask_list };
         ask(node.port, command).map_err(|_| silent(node))
@@ -232,8 +233,9 @@ pub(super) fn check_data(members: &[Member]) -> Result<(), Problem> {
 
 #[cfg(test)]
 mod tests {
+    use node_control::topology::{Plan, Shape};
+
     use super::*;
-    use crate::nodes::shape::{Plan, Shape};
 
     /// Checks the roles of nodes on ports 7000 and up. Each pair is (master's port or 0, link is up).
     fn roles(links: &[(u16, bool)]) -> Result<(), Problem> {

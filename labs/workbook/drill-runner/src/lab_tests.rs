@@ -6,12 +6,11 @@
 use anyhow::{Context, Result};
 use colored::Colorize;
 use formats::report::{Diagnosis, HISTORY, Report, Score};
+use node_control::programs::mine;
+use repository::exercises::{self, Exercise};
+use repository::repo::{Lab, Repo};
+use repository::scoring;
 use terminal::say;
-
-use crate::exercises::{self, Exercise};
-use crate::nodes::mine;
-use crate::repo::{Lab, Repo};
-use crate::scoring;
 
 /// The failures that make a drill pointless, because they would stall a node or exhaust the machine's memory.
 const RUNAWAYS: [&str; 3] = [Diagnosis::LOOPS, Diagnosis::SLEEPS, Diagnosis::EATS_MEMORY];
@@ -20,7 +19,7 @@ const RUNAWAYS: [&str; 3] = [Diagnosis::LOOPS, Diagnosis::SLEEPS, Diagnosis::EAT
 const CRASHES: [&str; 2] = [Diagnosis::PANICS, Diagnosis::OVERFLOWS];
 
 /// Names and returns the `written` exercises that fail their tests. `None` if one of them ends the drill.
-pub(super) fn failing<'a>(
+pub(crate) fn failing<'a>(
     repo: &Repo,
     labs: &[&Lab],
     written: &[&'a Exercise],

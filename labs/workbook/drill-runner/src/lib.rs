@@ -1,6 +1,8 @@
 //! `cargo workbook drill`: runs the learner's code in nodes under write load, injects faults, and checks the
 //! recovery. Meanwhile, experiments on other nodes put each of that code's [promises] at risk.
 //!
+//! This crate is internal to `cargo workbook`, so any release may change its items.
+//!
 //! A drill has one or two [stages](stages), each with its own nodes and a list of incidents. After each
 //! incident the [driver] waits for a *checkpoint*: the nodes are [healthy](health), the [client]'s writes
 //! succeed, and every replica has them. At the end the client reads its writes back, and the [record] decides
@@ -38,19 +40,20 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use anyhow::{Context, Result, bail, ensure};
 use clap::Args;
 use lessons::programs::{self, Program};
+use node_control::discovery::pid_files;
+use node_control::folders::nodes_folder;
+use node_control::programs::Programs;
+use node_control::programs::mine::{self, Author};
+use node_control::topology::{FIRST_PORT, Plan, first_port};
+use node_control::{heartbeat, lifecycle, locks, logs, ports, process, shell};
+use repository::lab_name;
+use repository::repo::{Lab, Repo};
 use terminal::say;
 
 use self::narration::{Narration, announce};
 use self::promises::{Attack, Hang, Target};
 use self::record::Record;
 use self::stages::Stage;
-use super::folders::nodes_folder;
-use super::mine::{self, Author};
-use super::programs::Programs;
-use super::shape::{FIRST_PORT, Plan, first_port};
-use super::{heartbeat, lifecycle, locks, log, pid_files, ports, process, shell};
-use crate::lab_name;
-use crate::repo::{Lab, Repo};
 
 /// Set by Ctrl-C and by termination signals.
 static INTERRUPTED: AtomicBool = AtomicBool::new(false);
@@ -61,7 +64,7 @@ fn is_interrupted() -> bool {
 
 /// The options of `drill`.
 #[derive(Args, Clone, Debug)]
-pub(crate) struct Options {
+pub struct Options {
     /// The lab; `all` for all your code; or `client` for your application's client library
     ///
     /// `all` runs your code first with sentinels, and then in a cluster.
@@ -118,7 +121,7 @@ fn scope(text: &str) -> Result<Scope> {
 }
 
 /// Runs a drill, and prints its report. Returns true only if the nodes recovered and kept their promises.
-pub(crate) fn run(repo: &Repo, options: &Options) -> Result<bool> {
+pub fn run(repo: &Repo, options: &Options) -> Result<bool> {
     heartbeat::during(|| run_subject(repo, options))
 }
 
@@ -183,7 +186,7 @@ fn run_subject(repo: &Repo, options: &Options) -> Result<bool> {
     }
     say!("{text}{}", verdict::render(&records, &targets, &failing, &nodes_folder(repo)));
     if passes && scope == Scope::All {
-        crate::evening_route::record_capstone(repo)?;
+        repository::evening_route::record_capstone(repo)?;
     }
     Ok(passes)
 }
@@ -246,7 +249,7 @@ fn keep_nodes(
         lifecycle::stop_all(repo, |_| ());
     } else if Plan::load(repo).is_some_and(|plan| pid_files::is_running(repo, &plan)) {
         say!("\n  The nodes are still running. To stop them: cargo workbook cluster down");
-        say!("  {}", log::POINTER);
+        say!("  {}", logs::POINTER);
     } else {
         say!("\n  No nodes are kept, but their logs are.");
     }

@@ -6,20 +6,19 @@ use std::io::Write;
 use std::path::Path;
 
 use anyhow::{Context, Result};
+use node_control::heartbeat;
+use repository::repo;
 use terminal::say;
 
-use crate::nodes::heartbeat;
-use crate::repo;
-
-pub(super) struct Narration {
+pub(crate) struct Narration {
     file: File,
     /// The file's path, as the reader types it.
-    pub(super) shown_path: String,
+    pub(crate) shown_path: String,
 }
 
 impl Narration {
     /// Replaces the narration of the last run.
-    pub(super) fn new(path: &Path, shown_path: String) -> Result<Narration> {
+    pub(crate) fn new(path: &Path, shown_path: String) -> Result<Narration> {
         repo::write(path, "")?;
         let file = File::options().append(true).open(path);
         let file = file.with_context(|| format!("cannot write {}", path.display()))?;
@@ -27,19 +26,19 @@ impl Narration {
     }
 
     /// Writes a line to the file and to the screen.
-    pub(super) fn outline(&self, text: &str) {
+    pub(crate) fn outline(&self, text: &str) {
         self.detail(&format!("\n{text}"));
         announce(text);
     }
 
     /// Writes a line that only the file needs.
-    pub(super) fn detail(&self, text: &str) {
+    pub(crate) fn detail(&self, text: &str) {
         // A failed write must not end the drill, whose report does not depend on this file.
         let _ = writeln!(&self.file, "{}", terminal::plain(text));
     }
 
     /// Writes a list to the file, unless it is empty. The screen gets its heading, and the file's path.
-    pub(super) fn list(&self, heading: &str, items: &[String]) {
+    pub(crate) fn list(&self, heading: &str, items: &[String]) {
         if !items.is_empty() {
             self.detail(&format!("\n  {heading}:\n\n      {}", items.join("\n      ")));
             announce(&format!("    {heading}: {} in {}", items.len(), self.shown_path));
@@ -48,7 +47,7 @@ impl Narration {
 }
 
 /// Prints a line of progress.
-pub(super) fn announce(text: &str) {
+pub(crate) fn announce(text: &str) {
     heartbeat::postpone();
     say!("{text}");
 }

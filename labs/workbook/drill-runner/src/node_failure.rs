@@ -7,21 +7,21 @@ use std::fs::File;
 use std::io::{Read, Seek, SeekFrom};
 use std::path::Path;
 
-pub(super) use watchdog::{Pulse, Watchdog};
+pub(crate) use self::watchdog::{Pulse, Watchdog};
 
 /// How many bytes at the end of a log are searched for a panic, which a backtrace may follow.
 const TAIL: u64 = 64 * 1024;
 
 /// A node has hung or panicked, or a client that runs the learner's code has.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct NodeFailure {
+pub(crate) struct NodeFailure {
     /// The name of the node, or a phrase such as "The client".
-    pub(super) name: String,
-    pub(super) cause: Cause,
+    pub(crate) name: String,
+    pub(crate) cause: Cause,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Cause {
+pub(crate) enum Cause {
     /// The process no longer answers.
     Hang,
     /// The process has taken far more memory than a drill needs.
@@ -52,7 +52,7 @@ impl Cause {
 
 impl NodeFailure {
     /// The failure in a few words, without the node's name.
-    pub(super) fn headline(&self) -> &'static str {
+    pub(crate) fn headline(&self) -> &'static str {
         match self.cause {
             Cause::Hang => "A node stopped answering.",
             Cause::Allocation => "A node used too much memory.",
@@ -61,7 +61,7 @@ impl NodeFailure {
         }
     }
 
-    pub(super) fn is_hang(&self) -> bool {
+    pub(crate) fn is_hang(&self) -> bool {
         matches!(self.cause, Cause::Hang | Cause::Allocation)
     }
 }

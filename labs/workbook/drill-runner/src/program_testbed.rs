@@ -11,25 +11,26 @@ use std::{fmt, fs};
 use anyhow::{Context, Error, Result, anyhow, bail, ensure};
 use colored::Colorize;
 use core_types::Frame;
+use node_control::client::{self, Reply};
+use node_control::discovery::pid_files;
+use node_control::folders::nodes_folder;
+use node_control::lifecycle::{self, storage};
+use node_control::process::{self, Signal, program_log_tail};
+use node_control::topology::{FIRST_PORT, Node, Plan, Shape};
+use node_control::wait::{now, pause};
+use node_control::{ports, programs};
+use repository::repo::Repo;
 use terminal::say;
 
-pub(super) use self::program::Executable;
+pub(crate) use self::program::Executable;
 use self::program::Running;
-pub(super) use self::request::ask;
-use super::driver::{LIMIT, MIN_POLLS};
-use super::narration::announce;
-use super::{health, is_interrupted, verdict};
-use crate::nodes::client::{self, Reply};
-use crate::nodes::folders::nodes_folder;
-use crate::nodes::log_tail::program_log_tail;
-use crate::nodes::process::{self, Signal};
-use crate::nodes::shape::{FIRST_PORT, Node, Plan, Shape};
-use crate::nodes::wait::{now, pause};
-use crate::nodes::{lifecycle, pid_files, ports, programs, storage};
-use crate::repo::Repo;
+pub(crate) use self::request::ask;
+use crate::driver::{LIMIT, MIN_POLLS};
+use crate::narration::announce;
+use crate::{health, is_interrupted, verdict};
 
 /// Like [`ports::choose`], but fails if other nodes are running.
-pub(super) fn choose_port(
+pub(crate) fn choose_port(
     repo: &Repo,
     requested: Option<u16>,
     nodes_at: impl Fn(u16) -> Vec<Node>,
@@ -45,7 +46,7 @@ pub(super) fn choose_port(
 }
 
 /// The program of the real nodes: the `requested` one, an installed one, or else `ha-server`.
-pub(super) fn choose_server(repo: &Repo, requested: Option<&Path>) -> Result<PathBuf> {
+pub(crate) fn choose_server(repo: &Repo, requested: Option<&Path>) -> Result<PathBuf> {
     let installed = || ["redis-server", "valkey-server"].into_iter().find_map(programs::find_in_path);
     match requested.map(Path::to_path_buf).or_else(installed) {
         // Each node has its own working directory.
@@ -59,7 +60,7 @@ pub(super) fn choose_server(repo: &Repo, requested: Option<&Path>) -> Result<Pat
 
 /// The context of an error that the learner's program cannot have caused.
 #[derive(Debug)]
-pub(super) enum DrillError {
+pub(crate) enum DrillError {
     Start,
     Command,
     Inject,
@@ -75,8 +76,8 @@ impl fmt::Display for DrillError {
     }
 }
 
-pub(super) struct Testbed<'a> {
-    pub(super) repo: &'a Repo,
+pub(crate) struct Testbed<'a> {
+    pub(crate) repo: &'a Repo,
     executable: &'a Executable,
     server: &'a Path,
     /// The first node's port.
@@ -86,30 +87,30 @@ pub(super) struct Testbed<'a> {
 }
 
 impl<'a> Testbed<'a> {
-    pub(super) fn new(repo: &'a Repo, executable: &'a Executable, server: &'a Path, port: u16) -> Self {
+    pub(crate) fn new(repo: &'a Repo, executable: &'a Executable, server: &'a Path, port: u16) -> Self {
         let testbed = Testbed { repo, executable, server, port, running: None, step: "start" };
         let _ = fs::remove_file(testbed.file("log"));
         testbed
     }
 
     /// Begins a step, and says what happens in it.
-    pub(super) fn step(&mut self, name: &'static str, text: &str) {
+    pub(crate) fn step(&mut self, name: &'static str, text: &str) {
         self.step = name;
         announce(&format!("    {name:<11}{text}"));
     }
 
     /// Says what the current step has shown.
-    pub(super) fn observe(&self, text: &str) {
+    pub(crate) fn observe(&self, text: &str) {
         announce(&format!("    {:<11}{}", "", text.green()));
     }
 
     /// A file of the learner's program, beside the nodes' logs.
-    pub(super) fn file(&self, extension: &str) -> PathBuf {
+    pub(crate) fn file(&self, extension: &str) -> PathBuf {
         nodes_folder(self.repo).join(&self.executable.name).with_extension(extension)
     }
 
     /// The nodes of a shape, not yet started. The plan is saved, so that the cleanup process finds them.
-    pub(super) fn plan(&self, shape: Shape) -> Result<Vec<Node>> {
+    pub(crate) fn plan(&self, shape: Shape) -> Result<Vec<Node>> {
         let plan = Plan { shape, port: self.port, ..Plan::default() };
         plan.save(self.repo)?;
         // `ha-server` accepts Redis's options, so it is started in the same way. These drills restart no
@@ -120,7 +121,7 @@ impl<'a> Testbed<'a> {
         Ok(nodes)
     }
 
-    pub(super) fn start_nodes(&self, nodes: &[Node]) -> Result<()> {
+    pub(crate) fn start_nodes(&self, nodes: &[Node]) -> Result<()> {
         for node in nodes {
             ensure!(!is_interrupted(), "interrupted");
             storage::delete(self.repo, node);
@@ -129,27 +130,27 @@ impl<'a> Testbed<'a> {
         Ok(())
     }
 
-    pub(super) fn crash(&self, node: &Node) -> Result<()> {
+    pub(crate) fn crash(&self, node: &Node) -> Result<()> {
         lifecycle::crash(self.repo, node).map(drop).context(DrillError::Inject)
     }
 
-    pub(super) fn signal(&self, node: &Node, signal: Signal) -> Result<()> {
+    pub(crate) fn signal(&self, node: &Node, signal: Signal) -> Result<()> {
         process::signal(self.pid(node)?, signal).context(DrillError::Inject)
     }
 
     /// The process ID of a node that is to get a signal.
-    pub(super) fn pid(&self, node: &Node) -> Result<u32> {
+    pub(crate) fn pid(&self, node: &Node) -> Result<u32> {
         let pid = pid_files::running(self.repo, node).with_context(|| format!("{} has exited", node.name));
         pid.context(DrillError::Inject)
     }
 
     /// Starts a program that replies on standard output, and must flush it itself.
-    pub(super) fn start_program(&mut self, options: &[[&str; 2]]) -> Result<()> {
+    pub(crate) fn start_program(&mut self, options: &[[&str; 2]]) -> Result<()> {
         self.spawn(options, &[])
     }
 
     /// Starts a program whose output is only a log.
-    pub(super) fn start_server_program(&mut self, options: &[[&str; 2]]) -> Result<()> {
+    pub(crate) fn start_server_program(&mut self, options: &[[&str; 2]]) -> Result<()> {
         // Python buffers what it prints to a pipe, and that would be lost when the program is killed.
         self.spawn(options, &[("PYTHONUNBUFFERED", "1")])
     }
@@ -160,17 +161,17 @@ impl<'a> Testbed<'a> {
         Ok(())
     }
 
-    pub(super) fn program(&self) -> &Running {
+    pub(crate) fn program(&self) -> &Running {
         self.running.as_ref().expect("the scenario has started the program")
     }
 
     /// `None` while the program is running, or if none was started.
-    pub(super) fn exit_status(&mut self) -> Option<ExitStatus> {
+    pub(crate) fn exit_status(&mut self) -> Option<ExitStatus> {
         self.running.as_mut().and_then(Running::exit_status)
     }
 
     /// Fails if the program is a script, and has exited with this status because it could not be run.
-    pub(super) fn check_interpreter(&self, status: ExitStatus) -> Result<()> {
+    pub(crate) fn check_interpreter(&self, status: ExitStatus) -> Result<()> {
         let Executable { command, directory, .. } = self.executable;
         match supervisor::why_script_did_not_run(&command[0], directory, status) {
             Some(cause) => bail!("cannot start {}: {cause}", command[0]),
@@ -178,18 +179,18 @@ impl<'a> Testbed<'a> {
         }
     }
 
-    pub(super) fn stop_program(&mut self) {
+    pub(crate) fn stop_program(&mut self) {
         self.running = None;
     }
 
     /// Stops the program first, so that its log does not end in connection errors.
-    pub(super) fn stop(&mut self) {
+    pub(crate) fn stop(&mut self) {
         self.stop_program();
         lifecycle::stop_all(self.repo, |_| ());
     }
 
     /// Repeats `check` until it succeeds. After a generous timeout, returns its last error.
-    pub(super) fn wait<T>(&mut self, mut check: impl FnMut(&Self) -> Result<T>) -> Result<T> {
+    pub(crate) fn wait<T>(&mut self, mut check: impl FnMut(&Self) -> Result<T>) -> Result<T> {
         let (began, mut polls) = (now(), 0);
         loop {
             ensure!(!is_interrupted(), "interrupted");
@@ -208,7 +209,7 @@ impl<'a> Testbed<'a> {
         }
     }
 
-    pub(super) fn wait_for_reply(&mut self, node: &Node, command: &str, expected: &str) -> Result<()> {
+    pub(crate) fn wait_for_reply(&mut self, node: &Node, command: &str, expected: &str) -> Result<()> {
         self.wait(|_| {
             let reply = ask(node, command)?.to_string();
             ensure!(reply == expected, "{} answers `{command}` with `{reply}`, not `{expected}`", node.name);
@@ -217,7 +218,7 @@ impl<'a> Testbed<'a> {
     }
 
     /// Writes a key, and waits until one replica has acknowledged it, and therefore all earlier writes.
-    pub(super) fn wait_for_replica(&mut self, master: &Node, key: &str) -> Result<()> {
+    pub(crate) fn wait_for_replica(&mut self, master: &Node, key: &str) -> Result<()> {
         self.wait(|_| {
             // `WAIT` refers to the writes of its own connection.
             let count = client::request(master.port, &[&format!("SET {key} yes"), "WAIT 1 500"])?;
@@ -230,11 +231,11 @@ impl<'a> Testbed<'a> {
         })
     }
 
-    pub(super) fn wait_until_healthy(&mut self, nodes: &[Node]) -> Result<()> {
+    pub(crate) fn wait_until_healthy(&mut self, nodes: &[Node]) -> Result<()> {
         self.wait(|_| health::check(nodes).map(drop).map_err(|problem| anyhow!("{problem}")))
     }
 
-    pub(super) fn print_failure(&self, error: &Error) {
+    pub(crate) fn print_failure(&self, error: &Error) {
         if error.is::<DrillError>() {
             say!("{}", verdict::no_verdict(self.step, &format!("{error:#}")).trim_end());
             return;
@@ -246,12 +247,12 @@ impl<'a> Testbed<'a> {
     }
 }
 
-pub(super) fn address(node: &Node) -> String {
+pub(crate) fn address(node: &Node) -> String {
     format!("127.0.0.1:{}", node.port)
 }
 
 /// Sends a command that must succeed to one of the drill's own servers.
-pub(super) fn execute(node: &Node, command: &str) -> Result<Reply> {
+pub(crate) fn execute(node: &Node, command: &str) -> Result<Reply> {
     let reply = ask(node, command).context(DrillError::Command)?;
     if matches!(reply.0, Frame::Error(_)) {
         return Err(anyhow!("{} answers `{command}` with `{reply}`", node.name).context(DrillError::Command));
@@ -260,7 +261,7 @@ pub(super) fn execute(node: &Node, command: &str) -> Result<Reply> {
 }
 
 /// A field of a node's `INFO`. Empty if the node does not report it.
-pub(super) fn info(node: &Node, section: &str, field: &str) -> Result<String> {
+pub(crate) fn info(node: &Node, section: &str, field: &str) -> Result<String> {
     let info = execute(node, &format!("INFO {section}"))?.into_text()?;
     Ok(client::field(&info, field).unwrap_or_default().to_owned())
 }

@@ -26,20 +26,20 @@ use std::{fs, thread};
 use anyhow::Result;
 use lessons::promises::{self, Promise};
 use lessons::terminal_experiments::{self, Action, TerminalExperiment};
+use node_control::folders::nodes_folder;
+use node_control::lifecycle;
+use node_control::programs::Programs;
+use node_control::topology::{Plan, Shape, without};
+use node_control::wait::now;
+use repository::exercises;
+use repository::repo::Repo;
 use supervisor::Ports;
 
 use self::run::Finding;
 use self::testbed::Setup;
-use super::is_interrupted;
-use super::narration::announce;
-use super::node_failure::NodeFailure;
-use crate::exercises;
-use crate::nodes::folders::nodes_folder;
-use crate::nodes::programs::Programs;
-use crate::nodes::shape::{Plan, Shape};
-use crate::nodes::wait::now;
-use crate::nodes::{lifecycle, without};
-use crate::repo::Repo;
+use crate::is_interrupted;
+use crate::narration::announce;
+use crate::node_failure::NodeFailure;
 
 /// How many experiments run at a time. Their nodes mostly wait for timers, so this exceeds the cores.
 const WORKERS: usize = 8;
@@ -51,7 +51,7 @@ const LAST_START: Duration = Duration::from_secs(270);
 const PORTS: Range<u16> = 12_000..22_000;
 
 /// A promise, and its experiments for the learner's code.
-pub(super) struct Target {
+pub(crate) struct Target {
     promise: Promise,
     trials: Vec<Trial>,
     /// Why there is no trial.
@@ -83,25 +83,25 @@ struct Trial {
 
 /// Whether a node has hung. Such a node may occupy a core until it is found, so no more are started.
 #[derive(Default)]
-pub(super) struct Hang(AtomicBool);
+pub(crate) struct Hang(AtomicBool);
 
 impl Hang {
-    pub(super) fn note(&self, failure: Option<&NodeFailure>) {
+    pub(crate) fn note(&self, failure: Option<&NodeFailure>) {
         self.0.fetch_or(failure.is_some_and(NodeFailure::is_hang), Ordering::SeqCst);
     }
 
-    pub(super) fn has_happened(&self) -> bool {
+    pub(crate) fn has_happened(&self) -> bool {
         self.0.load(Ordering::SeqCst)
     }
 }
 
 /// What the drill knows before the experiments, and shares with them.
-pub(super) struct Attack<'a> {
+pub(crate) struct Attack<'a> {
     /// The exercises that fail their tests.
-    pub(super) failing: &'a [&'a str],
+    pub(crate) failing: &'a [&'a str],
     /// Whether the incidents also run to leave logs of a failing exercise that has broken no promise.
-    pub(super) wants_logs: bool,
-    pub(super) hang: &'a Hang,
+    pub(crate) wants_logs: bool,
+    pub(crate) hang: &'a Hang,
 }
 
 impl Attack<'_> {
@@ -115,7 +115,7 @@ impl Attack<'_> {
 }
 
 /// The promises of these chapters, and those of other chapters that a `written` exercise can break.
-pub(super) fn targets(repo: &Repo, chapters: &[u32], written: &[String]) -> Result<Vec<Target>> {
+pub(crate) fn targets(repo: &Repo, chapters: &[u32], written: &[String]) -> Result<Vec<Target>> {
     let mut targets = Vec::new();
     for chapter in repo.labs.iter().filter(|lab| lab.layer).map(|lab| lab.id) {
         let experiments = terminal_experiments::load(&repo.root, chapter)?;
@@ -155,7 +155,7 @@ pub(super) fn targets(repo: &Repo, chapters: &[u32], written: &[String]) -> Resu
 
 /// Runs the experiments of all targets. `incidents` runs beside them, once those of the failing
 /// exercises are done. Returns `None` if these have made it needless.
-pub(super) fn attack<T>(
+pub(crate) fn attack<T>(
     repo: &Repo,
     programs: &Programs,
     targets: &mut [Target],
@@ -212,7 +212,7 @@ pub(super) fn attack<T>(
 
 /// Repeats the experiment of the first broken promise on nodes that keep running, in the usual folder and
 /// from `port` on. They replace the nodes and the logs that were there.
-pub(super) fn keep_broken(
+pub(crate) fn keep_broken(
     repo: &Repo,
     programs: &Programs,
     targets: &mut [Target],
@@ -234,20 +234,20 @@ pub(super) fn keep_broken(
 }
 
 /// The learner's exercises that ran in any experiment.
-pub(super) fn calls(targets: &[Target]) -> BTreeSet<(u32, u32)> {
+pub(crate) fn calls(targets: &[Target]) -> BTreeSet<(u32, u32)> {
     targets.iter().flat_map(|target| &target.trials).flat_map(|trial| trial.calls.clone()).collect()
 }
 
 fn experiments_folder(repo: &Repo) -> PathBuf {
-    nodes_folder(repo).join(crate::nodes::folders::EXPERIMENTS_FOLDER)
+    nodes_folder(repo).join(node_control::folders::EXPERIMENTS_FOLDER)
 }
 
 impl Target {
-    pub(super) fn is_broken(&self) -> bool {
+    pub(crate) fn is_broken(&self) -> bool {
         self.trials.iter().any(Trial::is_broken)
     }
 
-    pub(super) fn node_failure(&self) -> Option<&NodeFailure> {
+    pub(crate) fn node_failure(&self) -> Option<&NodeFailure> {
         self.trials.iter().find_map(Trial::node_failure)
     }
 }

@@ -7,31 +7,31 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
+use node_control::status::exercise_calls::Credit;
+use node_control::topology::Shape;
+use repository::exercises;
 use serde::Deserialize;
 
-use super::health::Problem;
-use super::node_failure::NodeFailure;
-use crate::exercises;
-use crate::nodes::exercise_calls::Credit;
-use crate::nodes::shape::Shape;
+use crate::health::Problem;
+use crate::node_failure::NodeFailure;
 
 /// A write that takes this long counts as an outage, even if it succeeds.
 const SLOW_WRITE_MS: u64 = 250;
 
 /// One write of the client. Its number is its index in [`Record::writes`].
 #[derive(Clone, Copy, Debug, Deserialize)]
-pub(super) struct Write {
+pub(crate) struct Write {
     /// Milliseconds since the client started.
-    pub(super) sent_ms: u64,
-    pub(super) done_ms: u64,
-    pub(super) outcome: Outcome,
+    pub(crate) sent_ms: u64,
+    pub(crate) done_ms: u64,
+    pub(crate) outcome: Outcome,
     /// The port of the node that received the write.
-    pub(super) port: u16,
+    pub(crate) port: u16,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub(super) enum Outcome {
+pub(crate) enum Outcome {
     Acknowledged,
     #[serde(other)]
     Failed,
@@ -39,95 +39,95 @@ pub(super) enum Outcome {
 
 /// What the client found when it read its lists back.
 #[derive(Clone, Debug, Default, Deserialize)]
-pub(super) struct Account {
+pub(crate) struct Account {
     /// The numbers of acknowledged writes that are missing.
-    pub(super) lost: Vec<usize>,
+    pub(crate) lost: Vec<usize>,
     /// The number of stored elements that were refused or never sent.
-    pub(super) unexpected: usize,
+    pub(crate) unexpected: usize,
     /// The number of elements that are duplicated or out of order.
-    pub(super) misordered: usize,
+    pub(crate) misordered: usize,
 }
 
 /// The time from one checkpoint to the next: the start, or an incident and the recovery from it.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Phase {
+pub(crate) struct Phase {
     /// The title, such as "node-0 crashes".
-    pub(super) title: String,
+    pub(crate) title: String,
     /// The numbers of the writes in this phase.
-    pub(super) writes: Range<usize>,
+    pub(crate) writes: Range<usize>,
     /// The ports and names of the masters at the end of the phase. Empty if its checkpoint was not reached.
-    pub(super) masters: Vec<(u16, String)>,
+    pub(crate) masters: Vec<(u16, String)>,
     /// The log lines about the learner's code during the phase.
-    pub(super) credits: Vec<Credit>,
+    pub(crate) credits: Vec<Credit>,
     /// The exercises in which the learner's code ran during the phase.
-    pub(super) ran: BTreeSet<(u32, u32)>,
+    pub(crate) ran: BTreeSet<(u32, u32)>,
 }
 
 /// The acknowledged writes that were lost with a master that was replaced.
-pub(super) struct Loss<'a> {
+pub(crate) struct Loss<'a> {
     /// The title of the phase.
-    pub(super) incident: &'a str,
-    pub(super) master: &'a str,
-    pub(super) writes: Vec<&'a Write>,
+    pub(crate) incident: &'a str,
+    pub(crate) master: &'a str,
+    pub(crate) writes: Vec<&'a Write>,
 }
 
 #[derive(Debug, Default)]
-pub(super) struct Record {
-    pub(super) shape: Shape,
+pub(crate) struct Record {
+    pub(crate) shape: Shape,
     /// Describes the real Redis server among the nodes, as in "node-5 is Redis 7.0.15".
-    pub(super) redis: Option<String>,
-    pub(super) phases: Vec<Phase>,
-    pub(super) writes: Vec<Write>,
-    pub(super) account: Option<Account>,
+    pub(crate) redis: Option<String>,
+    pub(crate) phases: Vec<Phase>,
+    pub(crate) writes: Vec<Write>,
+    pub(crate) account: Option<Account>,
     /// Why the last checkpoint was not reached, or why the client gave no final report.
-    pub(super) problem: Option<Problem>,
+    pub(crate) problem: Option<Problem>,
     /// The table of the nodes' roles, if they have not recovered from an incident.
-    pub(super) final_state: String,
+    pub(crate) final_state: String,
     /// The exercises in which the learner's code has run.
-    pub(super) ran: BTreeSet<(u32, u32)>,
+    pub(crate) ran: BTreeSet<(u32, u32)>,
 }
 
 impl Record {
     /// Whether the nodes recovered from every incident with their data as promised.
-    pub(super) fn passes(&self) -> bool {
+    pub(crate) fn passes(&self) -> bool {
         let is_intact = |account: &Account| account.unexpected + account.misordered == 0;
         self.problem.is_none() && self.account.as_ref().is_some_and(is_intact) && self.forbidden_losses() == 0
     }
 
     /// Whether the drill itself has failed, so that the stage says nothing about the learner's code.
-    pub(super) fn is_inconclusive(&self) -> bool {
+    pub(crate) fn is_inconclusive(&self) -> bool {
         matches!(self.problem, Some(Problem::Operation(_)))
     }
 
     /// The node that hung or panicked, if that ended the stage.
-    pub(super) fn node_failure(&self) -> Option<&NodeFailure> {
+    pub(crate) fn node_failure(&self) -> Option<&NodeFailure> {
         if let Some(Problem::NodeFailed(failure)) = &self.problem { Some(failure) } else { None }
     }
 
     /// Notes that these exercises have run in the current phase.
-    pub(super) fn add_runs(&mut self, exercises: &[(u32, u32)]) {
+    pub(crate) fn add_runs(&mut self, exercises: &[(u32, u32)]) {
         self.ran.extend(exercises);
         if let Some(phase) = self.phases.last_mut() {
             phase.ran.extend(exercises);
         }
     }
 
-    pub(super) fn has_run(&self, exercise: &str) -> bool {
+    pub(crate) fn has_run(&self, exercise: &str) -> bool {
         self.ran.contains(&exercises::number(exercise))
     }
 
-    pub(super) fn acknowledged(&self, writes: Range<usize>) -> usize {
+    pub(crate) fn acknowledged(&self, writes: Range<usize>) -> usize {
         self.writes[writes].iter().filter(|write| write.outcome == Outcome::Acknowledged).count()
     }
 
-    pub(super) fn lost(&self, writes: Range<usize>) -> impl Iterator<Item = &Write> {
+    pub(crate) fn lost(&self, writes: Range<usize>) -> impl Iterator<Item = &Write> {
         let numbers = self.account.iter().flat_map(|account| &account.lost);
         numbers.filter(move |number| writes.contains(number)).filter_map(|number| self.writes.get(*number))
     }
 
     /// Milliseconds from the start of the first write that failed to the end of the last one. The client
     /// retries after a redirection or `CLUSTERDOWN`, so a short outage shows only as one slow write.
-    pub(super) fn outage(&self, writes: Range<usize>) -> u64 {
+    pub(crate) fn outage(&self, writes: Range<usize>) -> u64 {
         let failed = || self.writes[writes.clone()].iter().filter(|write| write.outcome == Outcome::Failed);
         let span =
             failed().next().zip(failed().next_back()).map(|(first, last)| last.done_ms - first.sent_ms);
@@ -136,7 +136,7 @@ impl Record {
     }
 
     /// One loss for each master that was replaced. It may have no writes.
-    pub(super) fn allowed_losses(&self) -> Vec<Loss<'_>> {
+    pub(crate) fn allowed_losses(&self) -> Vec<Loss<'_>> {
         let mut losses = Vec::new();
         for (before, phase) in self.phases.iter().zip(self.phases.iter().skip(1)) {
             for (port, name) in before.masters.iter().filter(|master| !phase.masters.contains(master)) {
@@ -148,7 +148,7 @@ impl Record {
     }
 
     /// The number of lost writes that no failover explains.
-    pub(super) fn forbidden_losses(&self) -> usize {
+    pub(crate) fn forbidden_losses(&self) -> usize {
         let allowed: usize = self.allowed_losses().iter().map(|loss| loss.writes.len()).sum();
         self.account.as_ref().map_or(0, |account| account.lost.len()) - allowed
     }
@@ -158,7 +158,7 @@ impl Record {
 impl Record {
     /// Nine writes, 100 ms apart. The master crashes after write 3, write 4 fails, and the replica accepts
     /// write 5.
-    pub(super) fn example(lost: &[usize]) -> Record {
+    pub(crate) fn example(lost: &[usize]) -> Record {
         let write = |number: u64| Write {
             sent_ms: 100 * number,
             done_ms: 100 * number + 90,

@@ -3,24 +3,24 @@
 use std::collections::BTreeSet;
 
 use colored::Colorize;
+use node_control::programs::mine::{Author, listed};
+use node_control::status::exercise_calls::Credit;
+use repository::exercises::{self, Exercise};
 
-use super::record::{Loss, Phase, Record};
-use super::{Scope, stages};
-use crate::exercises::{self, Exercise};
-use crate::nodes::exercise_calls::Credit;
-use crate::nodes::mine::{Author, listed};
+use crate::record::{Loss, Phase, Record};
+use crate::{Scope, stages};
 
 /// If more exercises than this have run in one phase, they are listed without their titles.
 const MAX_TITLES: usize = 4;
 
 /// A stage's title, such as "A cluster of six (node-5 is Redis 7.0.15)".
-pub(super) fn title(record: &Record) -> String {
+pub(crate) fn title(record: &Record) -> String {
     let redis = record.redis.as_ref().map_or(String::new(), |redis| format!(" ({redis})"));
     format!("A {}{redis}", record.shape.label())
 }
 
 /// The log lines that credit the learner's code, in order. Identical messages from several nodes are merged.
-pub(super) fn log_lines(credits: &BTreeSet<Credit>) -> Vec<String> {
+pub(crate) fn log_lines(credits: &BTreeSet<Credit>) -> Vec<String> {
     let mut decisions: Vec<(&str, BTreeSet<&str>)> = Vec::new();
     for Credit { node, message, .. } in credits {
         match decisions.iter_mut().find(|(other, _)| other == message) {
@@ -34,7 +34,7 @@ pub(super) fn log_lines(credits: &BTreeSet<Credit>) -> Vec<String> {
 
 /// The report of all stages. `elsewhere` has the exercises that ran in the experiments, and `authors` says
 /// who wrote each exercise of the drill.
-pub(super) fn render(
+pub(crate) fn render(
     records: &[Record],
     elsewhere: &BTreeSet<(u32, u32)>,
     authors: &[(Exercise, Author)],
@@ -87,7 +87,7 @@ fn table(record: &Record) -> String {
 }
 
 /// The lost writes of all stages, and why the promises allow each loss.
-pub(super) fn losses(records: &[Record]) -> String {
+pub(crate) fn losses(records: &[Record]) -> String {
     let mut text = String::new();
     for Loss { incident, master, writes: lost } in records.iter().flat_map(Record::allowed_losses) {
         let Some((first, last)) = lost.first().zip(lost.last()) else { continue };
@@ -175,7 +175,7 @@ fn other_drills(ran: &BTreeSet<(u32, u32)>, authors: &[(Exercise, Author)], scop
     elsewhere.chunk_by(|one, next| one.0 == next.0).map(line).collect()
 }
 
-pub(super) fn paragraph(text: &str, indent: usize) -> String {
+pub(crate) fn paragraph(text: &str, indent: usize) -> String {
     terminal::wrap(text, 78 - indent).iter().map(|line| format!("{:indent$}{line}\n", "")).collect()
 }
 
@@ -183,7 +183,7 @@ fn seconds(millis: u64) -> String {
     format!("{:.1} s", millis as f64 / 1000.0)
 }
 
-pub(super) fn writes(count: usize) -> String {
+pub(crate) fn writes(count: usize) -> String {
     format!("{count} {}", if count == 1 { "write" } else { "writes" })
 }
 

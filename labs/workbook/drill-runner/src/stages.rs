@@ -3,23 +3,23 @@
 use std::process::Command;
 
 use anyhow::{Result, bail};
+use node_control::programs::find_redis;
+use node_control::topology::{Plan, Shape};
 use terminal::say;
 
-use super::Scope;
-use crate::nodes::programs::find_redis;
-use crate::nodes::shape::{Plan, Shape};
+use crate::Scope;
 
 /// A group of nodes, and the incidents that happen to them.
-pub(super) struct Stage {
-    pub(super) plan: Plan,
+pub(crate) struct Stage {
+    pub(crate) plan: Plan,
     /// The version of the real Redis server among the nodes: "Redis 7.0.15".
-    pub(super) redis: Option<String>,
+    pub(crate) redis: Option<String>,
     /// The incidents, each with the sentence that announces it.
-    pub(super) incidents: Vec<(Incident, &'static str)>,
+    pub(crate) incidents: Vec<(Incident, &'static str)>,
 }
 
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Incident {
+pub(crate) enum Incident {
     /// The connections between the master and its replicas break.
     Disconnect,
     /// This replica crashes, and starts again at once.
@@ -55,7 +55,7 @@ const REJOIN: (Incident, &str) =
     (Incident::Repair, "The old master starts again. It has to become a replica of the new one.");
 
 /// The drill of one lab.
-pub(super) fn of_lab(lab: u32) -> Result<Stage> {
+pub(crate) fn of_lab(lab: u32) -> Result<Stage> {
     let incidents = match lab {
         0 => vec![(
             Incident::Restart("replica"),
@@ -98,7 +98,7 @@ pub(super) fn of_lab(lab: u32) -> Result<Stage> {
 }
 
 /// `drill all`, with the learner's code of these labs.
-pub(super) fn capstone(labs: &[u32]) -> Vec<Stage> {
+pub(crate) fn capstone(labs: &[u32]) -> Vec<Stage> {
     let redis = installed_redis();
     let stage = |shape, redis_node, incidents| {
         let redis_node = redis.is_some().then_some(redis_node);
@@ -122,7 +122,7 @@ pub(super) fn capstone(labs: &[u32]) -> Vec<Stage> {
 }
 
 /// The drill whose incidents run an exercise that the other drills may miss.
-pub(super) fn drill_for(exercise: (u32, u32)) -> Option<Scope> {
+pub(crate) fn drill_for(exercise: (u32, u32)) -> Option<Scope> {
     (exercise.0 == 11).then_some(Scope::Lab(11))
 }
 

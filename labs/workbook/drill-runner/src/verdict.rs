@@ -3,17 +3,17 @@
 use std::path::Path;
 
 use colored::Colorize;
+use repository::exercises::{self, Exercise};
 
-use super::node_failure::{Cause, NodeFailure};
-use super::promises::{self, Target};
-use super::record::Record;
-use super::report::{losses, paragraph, writes};
-use crate::exercises::{self, Exercise};
+use crate::node_failure::{Cause, NodeFailure};
+use crate::promises::{self, Target};
+use crate::record::Record;
+use crate::report::{losses, paragraph, writes};
 
 const SKIPPED: &str = "\n  The clean incidents were skipped, because an experiment had already failed.";
 
 /// `failing` has the learner's exercises that fail their tests, and `logs` is the folder of the stages' logs.
-pub(super) fn render(records: &[Record], targets: &[Target], failing: &[&Exercise], logs: &Path) -> String {
+pub(crate) fn render(records: &[Record], targets: &[Target], failing: &[&Exercise], logs: &Path) -> String {
     losses(records) + &verdict(records, targets, failing, logs)
 }
 
@@ -86,7 +86,7 @@ fn failure(record: &Record) -> String {
 }
 
 /// Takes the place of the verdict if the drill itself has failed in this step.
-pub(super) fn no_verdict(step: &str, error: &str) -> String {
+pub(crate) fn no_verdict(step: &str, error: &str) -> String {
     format!(
         "\n  {} The drill itself failed at \"{step}\":\n  {}\n\n  This says nothing about your code.\n",
         "No verdict.".yellow().bold(),
@@ -123,8 +123,8 @@ fn suspects(failing: &[&Exercise], record: &Record) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::super::health::Problem;
     use super::*;
+    use crate::health::Problem;
 
     fn text(record: Record, failing: &[&Exercise]) -> String {
         terminal::plain(&render(&[record], &[], failing, Path::new("logs")))

@@ -2,10 +2,10 @@
 
 use std::ops::Range;
 
-use super::analyse::{self, Step, StepId, Timeline};
-use super::conclude::{self, Conclusion, Incident};
-use super::read::Reader;
-use super::word::{self, Change, Layout, Seen};
+use crate::analyse::{self, Step, StepId, Timeline};
+use crate::conclude::{self, Conclusion, Incident};
+use crate::read::Reader;
+use crate::word::{self, Change, Layout, Seen};
 
 /// What a set of logs shows.
 pub struct Account {

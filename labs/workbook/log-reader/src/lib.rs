@@ -1,5 +1,7 @@
 //! Merges the logs of Redis, Valkey and `ha-server` into one account of what happened.
 //!
+//! This crate is internal to the workbook. Other code uses it as `workbook::log`, whose names are stable.
+//!
 //! The work is a pipeline with one folder for each stage. A stage imports only from the stages before it, so
 //! the analysis works on types, and text is made last.
 //!
@@ -21,8 +23,8 @@ mod read;
 mod tests;
 mod word;
 
-pub use account::Account;
-pub use analyse::{LastRole, LogId, Node, StepId};
-pub use conclude::{Conclusion, Cost, Emptiness, Finding, Gap};
-pub use read::{Address, Cause, FORMAT, Id, Reader, YOU, now};
-pub use word::{Change, Layout, Seen};
+pub use self::account::Account;
+pub use self::analyse::{LastRole, LogId, Node, StepId};
+pub use self::conclude::{Conclusion, Cost, Emptiness, Finding, Gap};
+pub use self::read::{Address, Cause, FORMAT, Id, Reader, YOU, now};
+pub use self::word::{Change, Layout, Seen};

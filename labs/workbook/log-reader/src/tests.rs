@@ -8,8 +8,8 @@ mod summaries;
 use chrono::TimeDelta;
 use core_types::Rng;
 
-use super::read::{Timestamp, date, line, symptoms};
-use super::{Account, FORMAT, Layout, Reader, word};
+use crate::read::{Timestamp, date, line, symptoms};
+use crate::{Account, FORMAT, Layout, Reader, word};
 
 /// node-0 was frozen after a `SET` of 53 bytes that its replica node-4 had not received.
 const PARTITION: [(&str, &str); 3] = [

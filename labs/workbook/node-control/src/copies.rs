@@ -12,13 +12,14 @@ use std::path::{Path, PathBuf};
 use std::{fs, thread};
 
 use anyhow::{Context, Result};
+use repository::repo::Repo;
 use terminal::say;
 
-use super::folders::nodes_folder;
-use super::section_servers::SectionServers;
-use super::shape::Plan;
-use super::{discovery, pid_files, shell};
-use crate::repo::Repo;
+use crate::discovery::section_servers::SectionServers;
+use crate::discovery::{self, pid_files};
+use crate::folders::nodes_folder;
+use crate::shell;
+use crate::topology::Plan;
 
 /// The folder of the copies, in the nodes' folder. Neither `down` nor new nodes touch it.
 const FOLDER: &str = "copies";
@@ -37,7 +38,7 @@ struct Source {
 type Sources = BTreeMap<PathBuf, Vec<Source>>;
 
 /// Copies all nodes, and says where. Returns false if there are none. The caller holds the nodes' lock.
-pub(super) fn copy_all(repo: &Repo) -> Result<bool> {
+pub(crate) fn copy_all(repo: &Repo) -> Result<bool> {
     let sources = sources(repo);
     if sources.is_empty() {
         return Ok(false);

@@ -3,22 +3,27 @@
 //! A section's servers have no saved plan, because the reader may start any of them by hand. So they are
 //! found among the processes, and named by their ports, like their logs.
 
+pub mod pid_files;
+#[cfg(unix)]
+pub(crate) mod scratch_servers;
+pub(crate) mod section_servers;
+
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Result, ensure};
+use repository::repo::{self, Repo};
 
-use super::folders::SCRATCH_PREFIX;
-use super::section_servers::SectionServers;
-use super::shape::{BUS_PORT_OFFSET, Node, Plan};
-use super::{client, pid_files};
-use crate::repo::{self, Repo};
+use self::section_servers::SectionServers;
+use crate::client;
+use crate::folders::SCRATCH_PREFIX;
+use crate::topology::{BUS_PORT_OFFSET, Node, Plan};
 
 pub(crate) const NOTHING_RUNS: &str = "No node is running, and no server in a scratch folder.";
 pub(crate) const START_SOME: &str = "To start a cluster of six: cargo workbook cluster up --shape cluster";
 
 /// What `cluster status` shows, and `cluster kill` chooses from.
-pub(super) enum Subject {
+pub(crate) enum Subject {
     /// The nodes of `cluster up` or `start`, which may all be down.
     Plan(Plan),
     /// The servers in scratch folders. Empty if all servers of the current section are down.
@@ -27,7 +32,7 @@ pub(super) enum Subject {
 }
 
 impl Subject {
-    pub(super) fn find(repo: &Repo) -> Subject {
+    pub(crate) fn find(repo: &Repo) -> Subject {
         match Plan::load(repo) {
             Some(plan) if pid_files::is_running(repo, &plan) => Subject::Plan(plan),
             plan => match (plan, servers(repo)) {
@@ -40,14 +45,14 @@ impl Subject {
         }
     }
 
-    pub(super) fn is_partitioned(&self) -> bool {
+    pub(crate) fn is_partitioned(&self) -> bool {
         matches!(self, Subject::Plan(plan) if !plan.partition.is_empty())
     }
 }
 
 /// A server that runs in a scratch folder.
-pub(super) struct Server {
-    pub(super) pid: u32,
+pub(crate) struct Server {
+    pub(crate) pid: u32,
     program: String,
     folder: PathBuf,
     /// In ascending order, so the client port precedes the bus port. Empty if 127.0.0.1 does not reach it.
@@ -55,20 +60,20 @@ pub(super) struct Server {
 }
 
 impl Server {
-    pub(super) fn port(&self) -> Option<u16> {
+    pub(crate) fn port(&self) -> Option<u16> {
         self.ports.first().copied()
     }
 
-    pub(super) fn name(&self) -> String {
+    pub(crate) fn name(&self) -> String {
         self.ports.first().map_or_else(|| self.program.clone(), u16::to_string)
     }
 
-    pub(super) fn is_proxy(&self) -> bool {
+    pub(crate) fn is_proxy(&self) -> bool {
         self.program == "ha-proxy"
     }
 
     /// The scratch folder in or below which the server runs.
-    pub(super) fn scratch_folder(&self) -> &Path {
+    pub(crate) fn scratch_folder(&self) -> &Path {
         let is_scratch = |folder: &&Path| {
             let number = folder.file_name().and_then(|name| name.to_str()?.strip_prefix(SCRATCH_PREFIX));
             number.is_some_and(|number| number.parse::<u16>().is_ok())
@@ -98,8 +103,8 @@ pub(crate) fn node_on(port: u16, program: &str) -> Node {
 
 /// The servers in scratch folders, in the order of their ports.
 #[cfg(unix)]
-pub(super) fn servers(repo: &Repo) -> Vec<Server> {
-    let running = super::scratch::servers::running(repo);
+pub(crate) fn servers(repo: &Repo) -> Vec<Server> {
+    let running = crate::discovery::scratch_servers::running(repo);
     let listeners = processes::ports_of(&running);
     let mut servers = Vec::from_iter(running.into_iter().filter_map(|process| {
         let pid = process.id();
@@ -112,40 +117,40 @@ pub(super) fn servers(repo: &Repo) -> Vec<Server> {
 
 /// Windows has no scratch folders.
 #[cfg(windows)]
-pub(super) fn servers(_: &Repo) -> Vec<Server> {
+pub(crate) fn servers(_: &Repo) -> Vec<Server> {
     Vec::new()
 }
 
 /// The process of a plan's node, or that of a server in a scratch folder that has taken over its port.
-pub(super) fn process_of(repo: &Repo, node: &Node) -> Option<u32> {
+pub(crate) fn process_of(repo: &Repo, node: &Node) -> Option<u32> {
     // Searching all processes is slow, so first check that anything listens.
     let replacement = || client::accepts(node.port).then(|| pid_on(&servers(repo), node.port))?;
     pid_files::running(repo, node).or_else(replacement)
 }
 
 /// The servers in scratch folders that have these client ports, as nodes.
-pub(super) fn nodes_on(repo: &Repo, ports: &[u16]) -> Vec<Node> {
+pub(crate) fn nodes_on(repo: &Repo, ports: &[u16]) -> Vec<Node> {
     // Searching all processes is slow.
     let mut servers = if ports.is_empty() { Vec::new() } else { servers(repo) };
     servers.retain(|server| server.port().is_some_and(|port| ports.contains(&port)));
     servers.iter().filter_map(|server| server.node().ok()).collect()
 }
 
-pub(super) fn pid_on(servers: &[Server], port: u16) -> Option<u32> {
+pub(crate) fn pid_on(servers: &[Server], port: u16) -> Option<u32> {
     servers.iter().find(|server| server.ports.contains(&port)).map(|server| server.pid)
 }
 
-pub(super) fn names(servers: &[Server]) -> String {
+pub(crate) fn names(servers: &[Server]) -> String {
     Vec::from_iter(servers.iter().map(Server::name)).join(", ")
 }
 
 /// The servers' working directories.
-pub(super) fn folders(servers: &[Server]) -> BTreeSet<&Path> {
+pub(crate) fn folders(servers: &[Server]) -> BTreeSet<&Path> {
     servers.iter().map(|server| server.folder.as_path()).collect()
 }
 
 /// The ports of the servers that have exited.
-pub(super) fn exited(repo: &Repo, servers: &[Server]) -> BTreeSet<u16> {
+pub(crate) fn exited(repo: &Repo, servers: &[Server]) -> BTreeSet<u16> {
     let mut exited = logged_ports(servers);
     exited.extend(
         SectionServers::load(repo).iter().flat_map(|section| &section.servers).map(|server| server.port),

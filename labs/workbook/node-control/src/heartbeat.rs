@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use terminal::say;
 
-use super::wait::{self, now};
+use crate::wait::{self, now};
 
 /// How many seconds may pass without output.
 const MAX_QUIET_SECONDS: u32 = 12;
@@ -18,12 +18,12 @@ const MAX_QUIET_SECONDS: u32 = 12;
 static QUIET_SECONDS: AtomicU32 = AtomicU32::new(0);
 
 /// Postpones the next heartbeat. Output without this call does no harm, if it consists of whole lines.
-pub(super) fn postpone() {
+pub fn postpone() {
     QUIET_SECONDS.store(0, Ordering::Relaxed);
 }
 
 /// Runs `work` with a heartbeat.
-pub(super) fn during<T>(work: impl FnOnce() -> T) -> T {
+pub fn during<T>(work: impl FnOnce() -> T) -> T {
     let began = now();
     let beat = || say!("    (still running, after {})", wait::shown(now() - began));
     with_ticks(Duration::from_secs(1), beat, work)

@@ -1,52 +1,25 @@
-//! The reference nodes: `cargo workbook cluster …`, `start` and `scratch`.
+//! Runs nodes on this machine: `cargo workbook cluster`, `start`, `scratch`, `riddle` and `prepare`.
+//!
+//! This crate is internal to `cargo workbook`, so any release may change its items.
+//!
+//! A [`topology::Plan`] says which nodes to run. [`programs`] builds what they run, and [`lifecycle`] starts
+//! and stops them. They outlive the command, so the next one uses [`discovery`] to find them again, and
+//! `status` to ask for their state. [`commands`] combines these steps.
 
-mod action_log;
-mod advice;
-mod availability;
-pub(crate) mod book_server;
-#[cfg_attr(windows, path = "build_ahead_windows.rs")]
-pub(crate) mod build_ahead;
-pub(crate) mod build_progress;
-mod client;
-pub(crate) mod cluster;
-mod cluster_members;
-mod cluster_table;
-pub(crate) mod cluster_view;
-mod combined_status;
+pub mod client;
+pub mod commands;
 mod copies;
-mod discovery;
-pub(crate) mod drill;
-mod exercise_calls;
-mod faults;
-pub(crate) mod folders;
-mod heartbeat;
-pub(crate) mod lifecycle;
-mod locks;
-pub(crate) mod log;
-mod log_tail;
-mod mine;
-mod node_status;
-mod partition;
-pub(crate) mod pid_files;
-mod ports;
-pub(crate) mod prepare;
-mod process;
-pub(crate) mod programs;
-mod replication_tree;
-pub(crate) mod riddle;
-pub(crate) mod riddles;
-#[cfg(unix)]
-pub(crate) mod scratch;
-mod section_servers;
-pub(crate) mod sentinel_table;
-mod sentinels;
-mod shape;
-mod shell;
-pub(crate) mod start;
-mod status;
-mod status_table;
-mod storage;
-pub(crate) mod wait;
-mod watch;
-pub(crate) mod without;
-use log_tail::log_tail;
+pub mod discovery;
+pub mod folders;
+pub mod heartbeat;
+pub mod lifecycle;
+pub mod locks;
+pub mod logs;
+pub mod partition;
+pub mod ports;
+pub mod process;
+pub mod programs;
+pub mod shell;
+pub mod status;
+pub mod topology;
+pub mod wait;

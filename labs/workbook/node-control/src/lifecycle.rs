@@ -1,24 +1,29 @@
 //! Starts, stops and crashes nodes.
 
+pub mod cluster_members;
+pub mod sentinels;
+pub mod storage;
+
 use std::fs::{self, File};
 use std::io::Write;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
 use anyhow::{Context, Result, bail};
+use repository::repo::Repo;
 use terminal::say;
 
-use super::folders::{log_path, nodes_folder};
-use super::pid_files::{orphans, pid_path, running, started, write_pid_file};
-use super::process::{self, Candidate, Signal};
-use super::programs::Programs;
-use super::shape::{Node, Plan, watchers_and_data};
-use super::wait::{READY_TRIES, pause, wait_until};
-use super::{action_log, client, cluster_members, log_tail, mine, sentinels, storage};
-use crate::repo::Repo;
+use crate::client;
+use crate::discovery::pid_files::{orphans, pid_path, running, started, write_pid_file};
+use crate::folders::{log_path, nodes_folder};
+use crate::logs::action_log;
+use crate::process::{self, Candidate, Signal, log_tail};
+use crate::programs::{Programs, mine};
+use crate::topology::{Node, Plan, watchers_and_data};
+use crate::wait::{READY_TRIES, pause, wait_until};
 
 /// The command that starts a node, with its own log and working directory.
-pub(crate) fn command(repo: &Repo, program: &Path, node: &Node) -> Result<Command> {
+pub fn command(repo: &Repo, program: &Path, node: &Node) -> Result<Command> {
     let directory = nodes_folder(repo).join(&node.name);
     let context = || format!("cannot prepare {}", directory.display());
     fs::create_dir_all(&directory).with_context(context)?;
@@ -49,7 +54,7 @@ pub(crate) fn command(repo: &Repo, program: &Path, node: &Node) -> Result<Comman
 }
 
 /// Waits until the node answers and, if it is a replica, has synchronised. Errors include the end of its log.
-pub(crate) fn wait_until_ready(repo: &Repo, node: &Node, child: &mut Child) -> Result<()> {
+pub fn wait_until_ready(repo: &Repo, node: &Node, child: &mut Child) -> Result<()> {
     // On a busy machine a new process may need many seconds for its first answer.
     for attempt in 0..4 * READY_TRIES {
         if let Ok(Some(status)) = child.try_wait() {
@@ -71,7 +76,7 @@ pub(crate) fn wait_until_ready(repo: &Repo, node: &Node, child: &mut Child) -> R
 }
 
 /// Deletes the logs of earlier nodes with the same names, and begins a new journal.
-pub(crate) fn forget_logs(repo: &Repo, nodes: &[Node]) {
+pub fn forget_logs(repo: &Repo, nodes: &[Node]) {
     for node in nodes {
         let _ = fs::remove_file(log_path(repo, node));
     }
@@ -79,7 +84,7 @@ pub(crate) fn forget_logs(repo: &Repo, nodes: &[Node]) {
 }
 
 /// Starts a node that keeps running after this command, and waits until it is ready.
-pub(crate) fn start(repo: &Repo, program: &Path, node: &Node) -> Result<()> {
+pub fn start(repo: &Repo, program: &Path, node: &Node) -> Result<()> {
     let mut child = process::detach(&mut command(repo, program, node)?)
         .stdin(Stdio::null())
         .spawn()
@@ -93,7 +98,7 @@ pub(crate) fn start(repo: &Repo, program: &Path, node: &Node) -> Result<()> {
 }
 
 /// Waits until nodes that have just been started know each other.
-pub(crate) fn wait_for_discovery(repo: &Repo, programs: &Programs, nodes: &[Node]) -> Result<()> {
+pub fn wait_for_discovery(repo: &Repo, programs: &Programs, nodes: &[Node]) -> Result<()> {
     if nodes[0].in_cluster {
         cluster_members::make_cluster(repo, programs, nodes, 1)?;
     }
@@ -106,7 +111,7 @@ pub(crate) fn wait_for_discovery(repo: &Repo, programs: &Programs, nodes: &[Node
 
 /// Stops all nodes, including those that were restarted meanwhile, and deletes their data. Returns the
 /// number of stopped nodes.
-pub(crate) fn down(repo: &Repo) -> usize {
+pub fn down(repo: &Repo) -> usize {
     let had_plan = Plan::load(repo).is_some();
     let stopped = stop_all(repo, |line| say!("{line}"));
     if had_plan || stopped > 0 {
@@ -116,7 +121,7 @@ pub(crate) fn down(repo: &Repo) -> usize {
 }
 
 /// Like [`down`], but passes the line about each stopped node to `report`. Errors are still printed.
-pub(crate) fn stop_all(repo: &Repo, report: impl Fn(&str)) -> usize {
+pub fn stop_all(repo: &Repo, report: impl Fn(&str)) -> usize {
     action_log::record(repo, "down", [""; 0]);
     let mut stopped = 0;
     let mut stop_and_report = |node: &Node, pid, is_listening| {
@@ -172,12 +177,12 @@ fn wait_for_exit(repo: &Repo, node: &Node, pid: u32, pauses: u32) -> bool {
 }
 
 /// Kills a node that the workbook has started, and returns its process ID.
-pub(crate) fn crash(repo: &Repo, node: &Node) -> Result<u32> {
+pub fn crash(repo: &Repo, node: &Node) -> Result<u32> {
     let pid = started(repo, node).with_context(|| not_running(node))?;
     crash_process(repo, node, pid).map(|()| pid)
 }
 
-pub(crate) fn not_running(node: &Node) -> String {
+pub fn not_running(node: &Node) -> String {
     format!("{} is not running, or is not one of this workbook's processes", node.name)
 }
 

@@ -7,32 +7,32 @@ use std::fs::{self, File, TryLockError};
 use std::path::Path;
 
 use anyhow::{Context, Result};
+use repository::repo::Repo;
 use terminal::say;
 
-use super::folders::nodes_folder;
-use super::wait::wait_until;
-use crate::repo::Repo;
+use crate::folders::nodes_folder;
+use crate::wait::wait_until;
 
 const NODES: &str = "nodes.lock";
 const DRILL: &str = "drill.lock";
 
 /// Held while nodes are started or stopped.
-pub(super) fn nodes(repo: &Repo) -> Result<File> {
+pub(crate) fn nodes(repo: &Repo) -> Result<File> {
     Ok(acquire(open(&nodes_folder(repo), NODES)?, "starting or stopping its nodes"))
 }
 
 /// Like [`nodes`], but returns `None` instead of waiting.
-pub(super) fn try_nodes(repo: &Repo) -> Option<File> {
+pub(crate) fn try_nodes(repo: &Repo) -> Option<File> {
     open(&nodes_folder(repo), NODES).ok().filter(try_acquire)
 }
 
 /// Held from the start of a build until its programs are copied, because all builds write to the same paths.
-pub(super) fn build(repo: &Repo) -> Result<File> {
+pub(crate) fn build(repo: &Repo) -> Result<File> {
     Ok(acquire(open(&repo.path("target"), "programs.lock")?, "building the nodes"))
 }
 
 /// Held for a whole drill, also while it has no nodes.
-pub(super) fn drill(repo: &Repo) -> Result<File> {
+pub fn drill(repo: &Repo) -> Result<File> {
     let _nodes = nodes(repo)?;
     let file = open(&nodes_folder(repo), DRILL)?;
     let _ = file.lock_shared();
@@ -40,7 +40,7 @@ pub(super) fn drill(repo: &Repo) -> Result<File> {
 }
 
 /// The answer stays false for as long as the caller holds [`nodes`].
-pub(super) fn is_drill_running(repo: &Repo) -> bool {
+pub(crate) fn is_drill_running(repo: &Repo) -> bool {
     open(&nodes_folder(repo), DRILL).is_ok_and(|file| !try_acquire(&file))
 }
 

@@ -1,5 +1,7 @@
 //! `cargo workbook cluster log`, and the same rows for `--watch` and drills while they happen.
 
+pub mod action_log;
+
 use std::fs::File;
 use std::io::{self, BufRead, BufReader};
 use std::path::{Path, PathBuf};
@@ -7,21 +9,21 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, ensure};
 use clap::Args;
 use flate2::bufread::MultiGzDecoder;
+use log_reader::{Account, Change, Layout, Reader, Seen, YOU};
+use repository::repo::{self, Repo};
 
-use super::folders::{TEST_FOLDER, log_path, nodes_folder};
-use super::shape::{Node, Plan};
-use super::{action_log, discovery};
-use crate::repo::{self, Repo};
-use workbook::log::{self, Account, Change, Layout, Reader, Seen, YOU};
+use crate::discovery;
+use crate::folders::{TEST_FOLDER, log_path, nodes_folder};
+use crate::topology::{Node, Plan};
 
 /// The line with which other commands point here.
-pub(super) const POINTER: &str = "To see what happened: cargo workbook cluster log";
+pub const POINTER: &str = "To see what happened: cargo workbook cluster log";
 
 const GZIP: [u8; 2] = [0x1f, 0x8b];
 
 /// The options of `cluster log`.
 #[derive(Args, Clone, Debug)]
-pub(crate) struct Options {
+pub struct Options {
     /// Logs of Redis, Valkey or ha-server, folders with them, or - for standard input (default: those of the
     /// current or last nodes)
     #[arg(value_name = "FILE")]
@@ -35,7 +37,7 @@ pub(crate) struct Options {
 }
 
 /// Prints the account. With files, this needs no workbook.
-pub(crate) fn run(options: &Options) -> Result<()> {
+pub fn run(options: &Options) -> Result<()> {
     let mut reader = if options.lines { Reader::with_routine_lines() } else { Reader::default() };
     if options.files.is_empty() {
         let repo = Repo::find().context("name the log files, or - for standard input")?;
@@ -121,7 +123,7 @@ fn own_logs(repo: &Repo) -> Vec<PathBuf> {
         let is_scratch = |folder: &PathBuf| {
             folder
                 .file_name()
-                .is_some_and(|name| name.to_string_lossy().starts_with(super::folders::SCRATCH_PREFIX))
+                .is_some_and(|name| name.to_string_lossy().starts_with(crate::folders::SCRATCH_PREFIX))
         };
         let is_current = |file: &PathBuf| {
             file.extension().is_some_and(|ending| ending == "log")
@@ -141,7 +143,7 @@ fn own_account(repo: &Repo, logs: &[PathBuf]) -> Option<Account> {
 
 /// The title and the rows that `cluster log` shows for the nodes whose logs are in `folder`, in at most
 /// `height` lines. The `bystanders` get no rows. `None` if the logs have no incident.
-pub(super) fn timeline(repo: &Repo, folder: &Path, bystanders: &[Node], height: usize) -> Option<String> {
+pub fn timeline(repo: &Repo, folder: &Path, bystanders: &[Node], height: usize) -> Option<String> {
     let repo = &Repo { nodes_folder: Some(folder.to_owned()), ..repo.clone() };
     let quiet = Vec::from_iter(bystanders.iter().map(|node| log_path(repo, node)));
     let mut logs = own_logs(repo);
@@ -167,13 +169,13 @@ pub(super) fn timeline(repo: &Repo, folder: &Path, bystanders: &[Node], height: 
 }
 
 /// Whether the current nodes have logged a promotion or a demotion.
-pub(super) fn has_role_change(repo: &Repo) -> bool {
+pub(crate) fn has_role_change(repo: &Repo) -> bool {
     own_account(repo, &own_logs(repo)).is_some_and(|account| account.has_role_change())
 }
 
 /// Reports what the current nodes log from now on.
-pub(super) struct Follower {
-    pub(super) began: i64,
+pub struct Follower {
+    pub(crate) began: i64,
     seen: Seen,
     /// The logs as they were last read, and their total length then.
     account: Option<Account>,
@@ -184,17 +186,17 @@ impl Follower {
     /// Lines wait for this many milliseconds, because a later line may complete their row.
     const DELAY: i64 = 400;
 
-    pub(super) fn new() -> Follower {
-        Follower { began: log::now(), seen: Seen::default(), account: None, length: 0 }
+    pub fn new() -> Follower {
+        Follower { began: log_reader::now(), seen: Seen::default(), account: None, length: 0 }
     }
 
     /// The rows that are new since the last call.
-    pub(super) fn poll(&mut self, repo: &Repo) -> Vec<Change> {
-        self.read_until(repo, log::now() - Follower::DELAY)
+    pub fn poll(&mut self, repo: &Repo) -> Vec<Change> {
+        self.read_until(repo, log_reader::now() - Follower::DELAY)
     }
 
     /// Like [`Follower::poll`], but with the very latest lines too.
-    pub(super) fn flush(&mut self, repo: &Repo) -> Vec<Change> {
+    pub fn flush(&mut self, repo: &Repo) -> Vec<Change> {
         self.read_until(repo, i64::MAX)
     }
 

@@ -5,16 +5,12 @@ use std::collections::BTreeSet;
 
 use anyhow::{Context, Result, ensure};
 
-use super::client::{self, Reply};
-use super::shape::{Node, Plan};
+use crate::client::{self, Reply};
+use crate::topology::{Node, Plan};
 
 /// Resolves groups of node names and numbers into the sides of a partition. All other nodes form one more
 /// side.
-pub(super) fn sides(
-    plan: &Plan,
-    groups: &[String],
-    find: impl Fn(&str) -> Result<Node>,
-) -> Result<Vec<Vec<u16>>> {
+pub fn sides(plan: &Plan, groups: &[String], find: impl Fn(&str) -> Result<Node>) -> Result<Vec<Vec<u16>>> {
     let mut sides: Vec<Vec<u16>> = Vec::new();
     let mut seen = BTreeSet::new();
     for group in groups {
@@ -39,7 +35,7 @@ pub(super) fn sides(
 
 /// Tells each of our nodes which others it cannot reach, and returns the links that could not be cut. An
 /// empty `sides` heals the partition.
-pub(super) fn apply(nodes: &[Node], sides: &[Vec<u16>]) -> Result<Vec<String>> {
+pub fn apply(nodes: &[Node], sides: &[Vec<u16>]) -> Result<Vec<String>> {
     let ids: Vec<Option<String>> = nodes.iter().map(name_on_connections).collect();
     for node in nodes.iter().filter(|node| !node.is_redis) {
         let mut peers = Vec::new();
@@ -88,7 +84,7 @@ fn uncut_links(nodes: &[Node], sides: &[Vec<u16>]) -> Vec<String> {
 }
 
 /// Lists the nodes on each side.
-pub(super) fn describe(nodes: &[Node], sides: &[Vec<u16>]) -> Vec<String> {
+pub(crate) fn describe(nodes: &[Node], sides: &[Vec<u16>]) -> Vec<String> {
     if sides.is_empty() {
         return vec!["All nodes reach each other.".to_string()];
     }
@@ -96,7 +92,7 @@ pub(super) fn describe(nodes: &[Node], sides: &[Vec<u16>]) -> Vec<String> {
 }
 
 /// The names of the nodes on each side.
-pub(super) fn named(nodes: &[Node], sides: &[Vec<u16>]) -> Vec<String> {
+pub(crate) fn named(nodes: &[Node], sides: &[Vec<u16>]) -> Vec<String> {
     let name = |number: &u16| {
         let found = nodes.iter().find(|node| node.number == *number);
         found.map_or_else(|| number.to_string(), |node| node.name.clone())
@@ -107,8 +103,8 @@ pub(super) fn named(nodes: &[Node], sides: &[Vec<u16>]) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::shape::Shape;
     use super::*;
+    use crate::topology::Shape;
 
     fn nodes(with_redis: bool) -> Vec<Node> {
         Plan { shape: Shape::Sentinel, with_redis, ..Plan::default() }.nodes()

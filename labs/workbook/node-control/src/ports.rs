@@ -9,12 +9,12 @@ use std::collections::BTreeSet;
 use std::net::TcpListener;
 
 use anyhow::{Result, bail};
+use repository::repo::Repo;
 use terminal::say;
 
-use super::client::accepts;
-use super::shape::{Node, Plan};
-use super::wait::wait_until;
-use crate::repo::Repo;
+use crate::client::accepts;
+use crate::topology::{Node, Plan};
+use crate::wait::wait_until;
 
 /// The book's default port.
 const BOOK_PORT: u16 = 3000;
@@ -26,7 +26,7 @@ const SPARE_PORT: u16 = 7400;
 const TRIES: u16 = 50;
 
 /// How many poll intervals to wait for ports, because a process that has just exited may still hold them.
-pub(super) const RELEASE_POLLS: u32 = 4;
+pub(crate) const RELEASE_POLLS: u32 = 4;
 
 /// Whether a node can use a port.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -74,7 +74,7 @@ fn listed(ports: &[u16]) -> String {
 
 /// `None` if all these ports are free. Otherwise a message that names all holders, so that one attempt is
 /// enough, and the commands that stop them. It is written to follow `error:` or `warning:`.
-pub(super) fn taken(repo: &Repo, ports: &[u16]) -> Option<String> {
+pub fn taken(repo: &Repo, ports: &[u16]) -> Option<String> {
     let ports = in_use(ports);
     (!ports.is_empty()).then(|| holders::describe(repo, &ports))
 }
@@ -90,7 +90,7 @@ fn spare(nodes: &[Node]) -> Option<u16> {
 /// or else the `preferred` one or a spare one. `nodes_at` returns the nodes that begin at a port.
 ///
 /// Even a shared port counts as taken, because drills and riddles are about what happens after a crash.
-pub(super) fn choose(
+pub fn choose(
     repo: &Repo,
     requested: Option<u16>,
     preferred: u16,
@@ -115,7 +115,7 @@ pub(super) fn choose(
 
 /// Checks the ports of the plan's `missing` nodes for `start` and `cluster up`. These commands never move,
 /// because scripts rely on their ports. So this fails if a port cannot be bound, and warns if one is shared.
-pub(super) fn require_bindable(repo: &Repo, plan: &Plan, missing: &[&Node]) -> Result<()> {
+pub(crate) fn require_bindable(repo: &Repo, plan: &Plan, missing: &[&Node]) -> Result<()> {
     let taken = in_use(&ports_of(missing.iter().copied()));
     if taken.is_empty() {
         return Ok(());
@@ -145,7 +145,7 @@ fn warning(taken: &[u16], state: impl Fn(u16) -> State) -> Option<String> {
 }
 
 /// The book's port: the requested one, or else the first free one.
-pub(super) fn for_book(repo: &Repo, requested: Option<u16>) -> Result<u16> {
+pub(crate) fn for_book(repo: &Repo, requested: Option<u16>) -> Result<u16> {
     let first = requested.unwrap_or(BOOK_PORT);
     let Some(message) = taken(repo, &[first]) else { return Ok(first) };
     match (first..=u16::MAX).skip(1).take(TRIES.into()).find(|port| is_free(*port)) {

@@ -1,5 +1,6 @@
 //! Starts, checks and signals processes, which may outlive a run of `cargo workbook`.
 
+mod log_tail;
 #[cfg_attr(windows, path = "process/search_windows.rs")]
 mod search;
 
@@ -9,19 +10,20 @@ use std::process::Command;
 
 use anyhow::{Context, Result};
 
-pub(super) use self::search::*;
+pub use self::log_tail::{log_tail, program_log_tail};
+pub(crate) use self::search::*;
 
 /// If this variable is set, a node, a client or this program exits when its standard input closes.
-pub(crate) const EXIT_WITH_PARENT: &str = "HA_EXIT_WITH_PARENT";
+pub const EXIT_WITH_PARENT: &str = "HA_EXIT_WITH_PARENT";
 
 /// The variables from which `ha-cli`, `redis-cli` or `valkey-cli` takes a password.
-pub(super) const PASSWORD_VARIABLES: [&str; 2] = ["REDISCLI_AUTH", "VALKEYCLI_AUTH"];
+pub(crate) const PASSWORD_VARIABLES: [&str; 2] = ["REDISCLI_AUTH", "VALKEYCLI_AUTH"];
 
 /// The command for one of the workbook's nodes or clients, without the variables that are not meant for it.
 ///
 /// The reader's password belongs to other servers, and ours would reject it. With an inherited
 /// [`EXIT_WITH_PARENT`], a node that has no standard input would exit at once.
-pub(super) fn command(program: impl AsRef<OsStr>) -> Command {
+pub fn command(program: impl AsRef<OsStr>) -> Command {
     let mut command = Command::new(program);
     for name in PASSWORD_VARIABLES.into_iter().chain([EXIT_WITH_PARENT]) {
         command.env_remove(name);
@@ -34,7 +36,7 @@ pub(super) fn command(program: impl AsRef<OsStr>) -> Command {
 /// Unix signals only the foreground job, but Windows signals every process on the console, including the
 /// nodes that an earlier command started. So the process gets a hidden console of its own. With no console at
 /// all, each program that it runs would open a window.
-pub(super) fn detach(command: &mut Command) -> &mut Command {
+pub fn detach(command: &mut Command) -> &mut Command {
     #[cfg(windows)]
     {
         const CREATE_NO_WINDOW: u32 = 0x0800_0000;
@@ -46,7 +48,7 @@ pub(super) fn detach(command: &mut Command) -> &mut Command {
 /// Whether process `pid` is the node that was started with this log as its standard output. The program's
 /// name would prove nothing: after a reboot, the ID in a PID file may belong to an unrelated `redis-server`.
 #[cfg(unix)]
-pub(super) fn is_ours(pid: u32, log: &Path) -> bool {
+pub fn is_ours(pid: u32, log: &Path) -> bool {
     use std::os::unix::fs::MetadataExt;
     // A folder can have several paths, and the log itself may have been deleted.
     let identity = |file: &Path| {
@@ -61,7 +63,7 @@ pub(super) fn is_ours(pid: u32, log: &Path) -> bool {
 /// Windows does not say which process has a file open. So the log must be open for writing, and this process
 /// must be the last one that has announced its start there.
 #[cfg(windows)]
-pub(super) fn is_ours(pid: u32, log: &Path) -> bool {
+pub(crate) fn is_ours(pid: u32, log: &Path) -> bool {
     use std::fs::{self, File};
     use std::os::windows::fs::OpenOptionsExt;
     const FILE_SHARE_READ: u32 = 1;
@@ -75,15 +77,15 @@ pub(super) fn is_ours(pid: u32, log: &Path) -> bool {
 
 /// A server process, and the names under which it may be a node.
 pub(crate) struct Candidate {
-    pub(super) pid: u32,
+    pub(crate) pid: u32,
     /// The names of its log, without the extension, and of its working directory.
-    pub(super) names: Vec<String>,
-    pub(super) is_fork: bool,
+    pub(crate) names: Vec<String>,
+    pub(crate) is_fork: bool,
 }
 
 /// What can be done to a process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Signal {
+pub enum Signal {
     /// Ends it, as a crash would.
     Kill,
     /// Freezes it, with its connections open.
@@ -95,7 +97,7 @@ pub(super) enum Signal {
 /// Sends a signal with a system call, because a slim container has no `kill` program. Check [`is_ours`]
 /// first.
 #[cfg(unix)]
-pub(super) fn signal(pid: u32, signal: Signal) -> Result<()> {
+pub fn signal(pid: u32, signal: Signal) -> Result<()> {
     use rustix::process::{self, Pid};
     let signal = match signal {
         Signal::Kill => process::Signal::KILL,
@@ -109,7 +111,7 @@ pub(super) fn signal(pid: u32, signal: Signal) -> Result<()> {
 
 /// Windows has no signals, so it can only kill a process. Check [`is_ours`] first.
 #[cfg(windows)]
-pub(super) fn signal(pid: u32, signal: Signal) -> Result<()> {
+pub(crate) fn signal(pid: u32, signal: Signal) -> Result<()> {
     anyhow::ensure!(signal == Signal::Kill, "Windows cannot freeze a process; use WSL");
     let output = detach(&mut Command::new("taskkill")).args(["/F", "/PID", &pid.to_string()]).output();
     let status = output.with_context(|| format!("cannot kill process {pid}"))?.status;

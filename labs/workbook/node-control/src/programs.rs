@@ -4,23 +4,27 @@
 //! Cargo writes both of our builds to the same paths, so each is copied to its own folder and runs from
 //! there.
 
+pub mod book_server;
+pub(crate) mod build_progress;
+pub mod mine;
+
 use std::env::consts::EXE_SUFFIX;
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
+use repository::lab_copies::Purpose;
+use repository::repo::{self, Lab, Repo};
 use terminal::say;
 
-use super::build_progress::{Target, build, locked_binary_advice};
-use super::folders::nodes_folder;
-use super::shape::Node;
-use super::{locks, mine, shell};
-use crate::lab_copies::Purpose;
-use crate::repo::{self, Lab, Repo};
+use self::build_progress::{Target, build, locked_binary_advice};
+use crate::folders::nodes_folder;
+use crate::topology::Node;
+use crate::{locks, shell};
 
 /// The folder of the reference programs, which `scratch` adds to PATH.
-pub(super) fn reference_folder(repo: &Repo) -> PathBuf {
+pub(crate) fn reference_folder(repo: &Repo) -> PathBuf {
     repo.path("target").join("bin")
 }
 
@@ -31,7 +35,7 @@ fn mine_folder(repo: &Repo) -> PathBuf {
 
 /// What the user types to run `ha-cli` in this terminal and directory. That is the reference client, unless
 /// only `--mine` or `--without` has built one so far.
-pub(super) fn client_name(repo: &Repo) -> String {
+pub(crate) fn client_name(repo: &Repo) -> String {
     let [reference, mine] =
         [reference_folder(repo), mine_folder(repo)].map(|folder| folder.join(format!("ha-cli{EXE_SUFFIX}")));
     if find_in_path("ha-cli").as_ref() == Some(&reference) {
@@ -42,7 +46,7 @@ pub(super) fn client_name(repo: &Repo) -> String {
 
 /// The paths of the programs. Those that are not needed are `None`.
 #[derive(Clone, Default)]
-pub(crate) struct Programs {
+pub struct Programs {
     redis: Option<PathBuf>,
     reference: Option<PathBuf>,
     /// The server with the learner's layers and the known mistakes.
@@ -55,12 +59,12 @@ pub(crate) struct Programs {
 
 impl Programs {
     /// Finds or builds what these nodes need.
-    pub(super) fn make(repo: &Repo, nodes: &[&Node]) -> Result<Programs> {
+    pub(crate) fn make(repo: &Repo, nodes: &[&Node]) -> Result<Programs> {
         Programs::find_or_build(repo, nodes, true)
     }
 
     /// Like [`Programs::make`], but does not print which exercises of each lab are the learner's.
-    pub(super) fn make_without_listing_authors(repo: &Repo, nodes: &[&Node]) -> Result<Programs> {
+    pub fn make_without_listing_authors(repo: &Repo, nodes: &[&Node]) -> Result<Programs> {
         Programs::find_or_build(repo, nodes, false)
     }
 
@@ -87,25 +91,24 @@ impl Programs {
         Ok(programs)
     }
 
-    /// The programs of the last build for `--mine` or `--without`.
-    #[cfg(test)]
-    pub(super) fn last_mine(repo: &Repo) -> Programs {
+    /// The programs of the last build for `--mine` or `--without`, for tests.
+    pub fn last_mine(repo: &Repo) -> Programs {
         let path = |name| Some(mine_folder(repo).join(format!("{name}{EXE_SUFFIX}")));
         Programs { mine: path("ha-server"), client: path("ha-cli"), ..Programs::default() }
     }
 
     /// The same programs, but `ha-cli` runs none of the learner's code.
-    pub(super) fn with_reference_client(&self) -> Programs {
+    pub fn with_reference_client(&self) -> Programs {
         Programs { client_labs: Vec::new(), ..self.clone() }
     }
 
     /// The command that starts `ha-cli`.
-    pub(super) fn client(&self) -> Result<Command> {
+    pub fn client(&self) -> Result<Command> {
         Ok(mine::command(self.client.as_deref().context("no client was built")?, &self.client_labs, &[]))
     }
 
     /// The program for a node that was passed to [`Programs::make`].
-    pub(super) fn of(&self, node: &Node) -> Result<&Path> {
+    pub fn of(&self, node: &Node) -> Result<&Path> {
         let program = match (node.is_redis, node.is_plain) {
             (true, _) => &self.redis,
             (false, true) => &self.reference,
@@ -141,7 +144,7 @@ fn install(program: &Path, folder: &Path) -> Result<PathBuf> {
 
 /// Builds the reference programs, and returns `ha-server` and `ha-cli`. They are not optimised, which is fast
 /// enough for a reader's commands and for drills.
-pub(super) fn build_reference(repo: &Repo) -> Result<(PathBuf, PathBuf)> {
+pub fn build_reference(repo: &Repo) -> Result<(PathBuf, PathBuf)> {
     let _lock = locks::build(repo)?;
     let target =
         Target { what: "the nodes", options: &["--features=server/proxy".into()], ..Target::default() };
@@ -149,12 +152,12 @@ pub(super) fn build_reference(repo: &Repo) -> Result<(PathBuf, PathBuf)> {
 }
 
 /// Rebuilds the reference programs if they exist, because a terminal may already have them in its PATH.
-pub(crate) fn refresh_reference(repo: &Repo) -> Result<()> {
+pub fn refresh_reference(repo: &Repo) -> Result<()> {
     if reference_folder(repo).exists() { build_reference(repo).map(drop) } else { Ok(()) }
 }
 
 /// Builds both programs with the learner's layers of at least these labs, and at least these known mistakes.
-pub(super) fn build_mine(repo: &Repo, mine: &[u32], mistakes: &[String]) -> Result<(PathBuf, PathBuf)> {
+pub(crate) fn build_mine(repo: &Repo, mine: &[u32], mistakes: &[String]) -> Result<(PathBuf, PathBuf)> {
     let _lock = locks::build(repo)?;
     let labs = || repo.labs.iter().filter(|lab| lab.layer);
     let write_copies = |may_switch: &dyn Fn(&Lab) -> bool| {
@@ -193,7 +196,7 @@ fn build_into(repo: &Repo, target: &Target<'_>, extra: &[&str], folder: &Path) -
 }
 
 /// Fails if one of the labs has no code that a node can run.
-pub(super) fn require_layers(repo: &Repo, mine: &[u32]) -> Result<()> {
+pub(crate) fn require_layers(repo: &Repo, mine: &[u32]) -> Result<()> {
     for &id in mine {
         if !repo.lab(id)?.layer {
             let layers: Vec<_> =
@@ -209,14 +212,14 @@ pub(super) fn require_layers(repo: &Repo, mine: &[u32]) -> Result<()> {
 }
 
 /// Finds a program in `PATH`.
-pub(super) fn find_in_path(name: &str) -> Option<PathBuf> {
+pub fn find_in_path(name: &str) -> Option<PathBuf> {
     let name = format!("{name}{EXE_SUFFIX}");
     let path = std::env::var_os("PATH").unwrap_or_default();
     std::env::split_paths(&path).map(|directory| directory.join(&name)).find(|path| path.is_file())
 }
 
 /// Finds the real `redis-server` in `PATH`.
-pub(super) fn find_redis() -> Result<PathBuf> {
+pub fn find_redis() -> Result<PathBuf> {
     find_in_path("redis-server").context(
         "--with-redis needs a real redis-server, and there is none in PATH. Install Redis 7 \
          (`apt install redis-server`, `brew install redis`), or omit the flag to run ha-server on all nodes",

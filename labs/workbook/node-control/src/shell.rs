@@ -3,10 +3,10 @@
 use std::env;
 use std::path::{Path, PathBuf};
 
-use crate::repo::Repo;
+use repository::repo::Repo;
 
 /// What the user types for this path in the current directory.
-pub(super) fn path(repo: &Repo, path: &Path) -> String {
+pub fn path(repo: &Repo, path: &Path) -> String {
     let relative = env::current_dir().ok().and_then(|here| relative(&repo.root, &here, path));
     let text = relative.as_deref().unwrap_or(path).display().to_string();
     if cfg!(windows) { text } else { quote(&text) }
@@ -21,7 +21,7 @@ fn relative(root: &Path, here: &Path, path: &Path) -> Option<PathBuf> {
 
 /// Quotes a word, if necessary. Backslashes go outside the single quotes, because only fish treats them as
 /// escapes inside.
-pub(super) fn quote(word: &str) -> String {
+pub(crate) fn quote(word: &str) -> String {
     if word.chars().all(|ch| ch.is_ascii_alphanumeric() || "/._-".contains(ch)) {
         return word.to_owned();
     }

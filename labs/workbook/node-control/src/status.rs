@@ -1,25 +1,35 @@
 //! What `cluster status` prints: whether writes are accepted, the servers, and how to reach them.
 
-use anyhow::Result;
+pub(crate) mod advice;
+mod availability;
+mod cluster_table;
+pub mod combined;
+pub mod exercise_calls;
+pub(crate) mod node_status;
+mod replication_tree;
+mod sentinel_table;
+mod table;
+mod watch;
 
-use super::availability::{self, Availability, Refusal};
-use super::discovery::{self, NOTHING_RUNS, START_SOME, Server, Subject};
-use super::folders::nodes_folder;
-use super::node_status::NodeStatus;
-use super::shape::Plan;
-use super::status_table::StatusTable;
-use super::{
-    advice, combined_status, exercise_calls, log, pid_files, programs, sentinels, shell, storage, watch,
-};
-use crate::repo::Repo;
+use anyhow::Result;
+use repository::repo::Repo;
+
+use self::availability::{Availability, Refusal};
+use self::node_status::NodeStatus;
+use self::table::StatusTable;
+use crate::discovery::{self, NOTHING_RUNS, START_SOME, Server, Subject, pid_files};
+use crate::folders::nodes_folder;
+use crate::lifecycle::{sentinels, storage};
+use crate::topology::Plan;
+use crate::{logs, programs, shell};
 
 /// Prints the status once, within the terminal's height.
-pub(super) fn status(repo: &Repo) {
+pub(crate) fn status(repo: &Repo) {
     show(repo, &Subject::find(repo), false);
 }
 
 /// Prints the status of the nodes that `up` has started.
-pub(super) fn show_plan(repo: &Repo, plan: &Plan) {
+pub(crate) fn show_plan(repo: &Repo, plan: &Plan) {
     show(repo, &Subject::Plan(plan.clone()), true);
 }
 
@@ -34,16 +44,16 @@ fn show(repo: &Repo, subject: &Subject, is_after_up: bool) {
         Subject::Scratch(servers) => scratch_footer(repo, servers),
         Subject::Nothing => String::new(),
     };
-    let has_pointer = !matches!(subject, Subject::Nothing) && log::has_role_change(repo);
+    let has_pointer = !matches!(subject, Subject::Nothing) && logs::has_role_change(repo);
     let footer = if has_pointer { with_log_pointer(&footer) } else { footer };
     println!("{}", layout(table, &footer, terminal::columns(), terminal::rows()));
 }
 
 fn with_log_pointer(footer: &str) -> String {
-    format!("\n  Roles have changed. {}\n{}", log::POINTER, footer.trim_start_matches('\n'))
+    format!("\n  Roles have changed. {}\n{}", logs::POINTER, footer.trim_start_matches('\n'))
 }
 
-pub(super) fn watch(repo: &Repo, logs: log::Follower) -> Result<()> {
+pub(crate) fn watch(repo: &Repo, logs: logs::Follower) -> Result<()> {
     // Search again each time, because another terminal may create a partition or begin another section.
     watch::watch(repo, logs, || table(repo, &Subject::find(repo), |_, _, _| Vec::new()))
 }
@@ -55,8 +65,8 @@ fn table(
     advise: impl FnOnce(&StatusTable, &[Refusal], &Availability) -> Vec<String>,
 ) -> StatusTable {
     let mut table = match subject {
-        Subject::Plan(plan) => combined_status::table(repo, plan),
-        Subject::Scratch(servers) => combined_status::scratch_table(repo, servers),
+        Subject::Plan(plan) => combined::table(repo, plan),
+        Subject::Scratch(servers) => combined::scratch_table(repo, servers),
         Subject::Nothing => {
             StatusTable { notes: without_servers(repo).map(String::from).into(), ..StatusTable::default() }
         }
@@ -72,7 +82,7 @@ fn table(
 }
 
 /// Why there is nothing to draw, and what to do about it.
-pub(super) fn without_servers(repo: &Repo) -> [&'static str; 2] {
+pub(crate) fn without_servers(repo: &Repo) -> [&'static str; 2] {
     if pid_files::orphans(repo).is_empty() {
         [NOTHING_RUNS, START_SOME]
     } else {
@@ -114,7 +124,7 @@ fn scratch_footer(repo: &Repo, servers: &[Server]) -> String {
 }
 
 /// One line for each folder of these servers, which tells a second terminal where `7100.pid` is.
-pub(super) fn scratch_folders(repo: &Repo, servers: &[Server]) -> String {
+pub(crate) fn scratch_folders(repo: &Repo, servers: &[Server]) -> String {
     let here = std::env::current_dir().unwrap_or_default();
     let line = |folder| match folder == here {
         true => "  Logs and PID files: in this folder\n".to_owned(),
@@ -156,10 +166,10 @@ fn layout(table: StatusTable, footer: &str, columns: Option<usize>, rows: Option
 
 #[cfg(test)]
 mod tests {
+    use super::node_status::Answer;
+    use super::table::Row;
     use super::*;
-    use crate::nodes::node_status::Answer;
-    use crate::nodes::shape::Shape;
-    use crate::nodes::status_table::Row;
+    use crate::topology::Shape;
 
     fn status_of(nodes: usize, notes: usize, columns: Option<usize>, rows: Option<usize>) -> String {
         let details = vec!["0 keys, offset 14, link up, in sync, lag 0 s".to_string(); 2];

@@ -1,24 +1,25 @@
 //! The topologies that `cluster up` can start, and their ports.
 
 mod node;
-mod options;
 mod plan;
+pub(crate) mod riddle;
+pub mod without;
 
 use anyhow::{Context, Result};
 use clap::ValueEnum;
-pub(crate) use node::{Node, watchers_and_data};
-pub(crate) use options::UpOptions;
-pub(crate) use plan::Plan;
 use serde::{Deserialize, Serialize};
 
+pub use self::node::{Node, watchers_and_data};
+pub use self::plan::Plan;
+
 /// The default port of the first node. The others use the following ports.
-pub(super) const FIRST_PORT: u16 = 7000;
+pub const FIRST_PORT: u16 = 7000;
 
 /// The offset of the cluster bus port from the client port.
-pub(super) const BUS_PORT_OFFSET: u16 = 10_000;
+pub(crate) const BUS_PORT_OFFSET: u16 = 10_000;
 
 /// Parses the first node's port. It must leave room for the other nodes and their bus ports.
-pub(crate) fn first_port(text: &str) -> Result<u16> {
+pub fn first_port(text: &str) -> Result<u16> {
     let last = u16::MAX - BUS_PORT_OFFSET - Shape::Cluster.members();
     let port = text.parse().ok().filter(|port| (1..=last).contains(port));
     port.with_context(|| format!("the first node's port is a number from 1 to {last}"))
@@ -27,7 +28,7 @@ pub(crate) fn first_port(text: &str) -> Result<u16> {
 /// The initial topology.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug, ValueEnum, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub(crate) enum Shape {
+pub enum Shape {
     /// A master and a replica
     #[default]
     Pair,
@@ -47,7 +48,7 @@ pub(crate) enum Shape {
 
 impl Shape {
     /// The shape that a chapter is about.
-    pub(crate) fn of_chapter(chapter: u32) -> Shape {
+    pub fn of_chapter(chapter: u32) -> Shape {
         match chapter {
             0..=2 => Shape::Pair,
             3 => Shape::Tree,
@@ -58,7 +59,7 @@ impl Shape {
 
     /// Whether these nodes run this chapter's code. All shapes run chapters 0 to 3, but sentinels run no
     /// cluster code, and clusters no sentinel code.
-    pub(crate) fn runs(self, chapter: u32) -> bool {
+    pub fn runs(self, chapter: u32) -> bool {
         match Shape::of_chapter(chapter) {
             Shape::Sentinel => self.sentinels() > 0,
             Shape::Cluster => self == Shape::Cluster,
@@ -67,7 +68,7 @@ impl Shape {
     }
 
     /// A shape that runs the highest of these labs: the `preferred` one, if possible.
-    fn of_labs(labs: &[u32], preferred: Option<Shape>) -> Option<Shape> {
+    pub(crate) fn of_labs(labs: &[u32], preferred: Option<Shape>) -> Option<Shape> {
         let Some(&highest) = labs.iter().max() else { return preferred };
         Some(preferred.filter(|shape| shape.runs(highest)).unwrap_or(Shape::of_chapter(highest)))
     }
@@ -100,7 +101,7 @@ impl Shape {
         if self == Shape::Cluster { 6 } else { 0 }
     }
 
-    pub(crate) fn label(self) -> &'static str {
+    pub fn label(self) -> &'static str {
         match self {
             Shape::Pair => "pair",
             Shape::Star => "star",

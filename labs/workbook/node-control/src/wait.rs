@@ -7,10 +7,10 @@ use std::time::{Duration, Instant};
 /// How many times to poll a node for readiness, and the interval between polls.
 pub(crate) const READY_TRIES: u32 = 150;
 
-pub(crate) const PAUSE: Duration = Duration::from_millis(50);
+pub const PAUSE: Duration = Duration::from_millis(50);
 
 /// Polls `is_done`, with at most `pauses` pauses in between. Returns false on timeout.
-pub(crate) fn wait_until(pauses: u32, mut is_done: impl FnMut() -> bool) -> bool {
+pub fn wait_until(pauses: u32, mut is_done: impl FnMut() -> bool) -> bool {
     for _ in 0..pauses {
         if is_done() {
             return true;
@@ -21,11 +21,11 @@ pub(crate) fn wait_until(pauses: u32, mut is_done: impl FnMut() -> bool) -> bool
 }
 
 #[expect(clippy::disallowed_methods, reason = "the time that a person waits or sees")]
-pub(crate) fn now() -> Instant {
+pub fn now() -> Instant {
     Instant::now()
 }
 
-pub(crate) fn pause() {
+pub fn pause() {
     #[expect(clippy::disallowed_methods, reason = "waiting for another process, in steps; not a test")]
     std::thread::sleep(PAUSE);
 }

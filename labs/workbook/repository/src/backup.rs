@@ -8,15 +8,15 @@ use anyhow::{Context, Result, anyhow};
 use crate::repo::{self, Repo};
 
 /// The backup folder, relative to the repository root.
-pub(crate) const FOLDER: &str = "progress-backup";
+pub const FOLDER: &str = "progress-backup";
 
 /// Creates the backup folder with its own `.gitignore`.
-pub(crate) fn prepare(repo: &Repo) -> Result<()> {
+pub fn prepare(repo: &Repo) -> Result<()> {
     Ok(repo::write(&repo.path(FOLDER).join(".gitignore"), "*\n")?)
 }
 
 /// The relative paths of all copies of a file, the newest first.
-pub(crate) fn copies(repo: &Repo, file: &Path) -> Vec<PathBuf> {
+pub fn copies(repo: &Repo, file: &Path) -> Vec<PathBuf> {
     let entries = fs::read_dir(repo.path(FOLDER)).into_iter().flatten().flatten();
     let numbered = |entry: fs::DirEntry| {
         let number: u32 = entry.file_name().to_str()?.parse().ok()?;
@@ -32,7 +32,7 @@ pub(crate) fn copies(repo: &Repo, file: &Path) -> Vec<PathBuf> {
 
 /// Copies the files that exist to the first unused numbered folder, and returns its relative path. On
 /// failure, the folder is removed.
-pub(crate) fn make<'a>(repo: &Repo, files: impl IntoIterator<Item = &'a PathBuf>) -> Result<PathBuf> {
+pub fn make<'a>(repo: &Repo, files: impl IntoIterator<Item = &'a PathBuf>) -> Result<PathBuf> {
     prepare(repo)?;
     let mut numbered = (1..).map(|number| Path::new(FOLDER).join(format!("{number:03}")));
     let folder =

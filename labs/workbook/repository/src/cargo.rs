@@ -10,28 +10,28 @@ use serde_json::Value;
 use crate::repo::Repo;
 
 /// The cargo that started this program, so that a toolchain override also applies to child processes.
-pub(crate) fn cargo() -> Command {
+pub fn cargo() -> Command {
     Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()))
 }
 
 /// The folders to which cargo writes. By default both are `target`.
-pub(crate) struct CargoFolders {
+pub struct CargoFolders {
     /// For finished programs.
     #[cfg_attr(windows, expect(dead_code, reason = "Windows does not build ahead"))]
-    pub(crate) target: PathBuf,
+    pub target: PathBuf,
     /// For everything else.
-    pub(crate) build: PathBuf,
+    pub build: PathBuf,
 }
 
 impl CargoFolders {
     /// Where `cargo test` builds.
-    pub(crate) fn tests(&self) -> PathBuf {
+    pub fn tests(&self) -> PathBuf {
         self.build.join("debug")
     }
 }
 
 /// Asks cargo for its folders, which the learner may have moved.
-pub(crate) fn cargo_folders(repo: &Repo) -> Option<CargoFolders> {
+pub fn cargo_folders(repo: &Repo) -> Option<CargoFolders> {
     let output =
         cargo().current_dir(&repo.root).args(["metadata", "--no-deps", "--format-version=1"]).output();
     let metadata: Value = serde_json::from_slice(&output.ok()?.stdout).ok()?;
@@ -41,7 +41,7 @@ pub(crate) fn cargo_folders(repo: &Repo) -> Option<CargoFolders> {
 }
 
 /// Finds the path of a binary in cargo's JSON messages.
-pub(crate) fn executable(messages: &str, name: &str) -> Result<PathBuf> {
+pub fn executable(messages: &str, name: &str) -> Result<PathBuf> {
     let messages = messages.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
     let mut own = messages.filter(|message| message["target"]["name"] == name);
     let path = own.find_map(|message| message["executable"].as_str().map(PathBuf::from));

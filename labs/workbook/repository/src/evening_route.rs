@@ -9,26 +9,26 @@ use crate::progress::{LastScore, Progress};
 use crate::repo::{Lab, Repo};
 
 /// The exercises in the order of `book/src/evening.md`. A test compares them with that page.
-pub(crate) const ROUTE: [&str; 5] = ["2.3", "4.7", "5.1", "5.2", "6.5"];
+pub const ROUTE: [&str; 5] = ["2.3", "4.7", "5.1", "5.2", "6.5"];
 
 /// The exercise that step 7 breaks on purpose.
-pub(crate) const TO_BREAK: &str = "5.2";
+pub const TO_BREAK: &str = "5.2";
 
 /// The IDs of steps 6 and 7 in `progress.toml`. They are stored like exercises, because earlier releases keep
 /// an unknown exercise, but treat an unknown key as damage.
-pub(crate) const CAPSTONE: &str = "evening-capstone";
+pub const CAPSTONE: &str = "evening-capstone";
 
-pub(crate) const EXPERIMENT: &str = "evening-experiment";
+pub const EXPERIMENT: &str = "evening-experiment";
 
 /// Records a passed `drill all`. It is step 6 only if it ran with all of the route's answers.
-pub(crate) fn record_capstone(repo: &Repo) -> Result<()> {
+pub fn record_capstone(repo: &Repo) -> Result<()> {
     let progress = Progress::load(repo)?;
     let has_all_answers = ROUTE.iter().all(|id| progress.passed(id));
     if has_all_answers { record(repo, CAPSTONE) } else { Ok(()) }
 }
 
 /// Records an `undo`, with which step 7 ends.
-pub(crate) fn record_undo(repo: &Repo, id: &str) -> Result<()> {
+pub fn record_undo(repo: &Repo, id: &str) -> Result<()> {
     let ends_step_7 = id == TO_BREAK && Progress::load(repo)?.passed(CAPSTONE);
     if ends_step_7 { record(repo, EXPERIMENT) } else { Ok(()) }
 }
@@ -38,16 +38,16 @@ fn record(repo: &Repo, step: &str) -> Result<()> {
 }
 
 /// The labs that the route visits.
-pub(crate) fn labs(repo: &Repo) -> impl Iterator<Item = &Lab> {
+pub fn labs(repo: &Repo) -> impl Iterator<Item = &Lab> {
     repo.labs.iter().filter(|lab| !ids_in(lab).is_empty())
 }
 
 /// The route's exercises in one lab, which the page scores together.
-pub(crate) fn ids_in(lab: &Lab) -> Vec<&'static str> {
+pub fn ids_in(lab: &Lab) -> Vec<&'static str> {
     ROUTE.into_iter().filter(|id| exercises::number(id).0 == lab.id).collect()
 }
 
-pub(crate) fn is_on_route(id: &str) -> bool {
+pub fn is_on_route(id: &str) -> bool {
     ROUTE.contains(&id)
 }
 

@@ -35,7 +35,7 @@ choice = [
 
 /// Adds spare copies of `file` with this text, and the files that editors leave beside it. Returns their
 /// paths.
-pub(crate) fn add_spares(file: &Path, text: &str) -> Vec<PathBuf> {
+pub fn add_spares(file: &Path, text: &str) -> Vec<PathBuf> {
     let stem = file.file_stem().expect("a file").to_string_lossy();
     let path = |name: &str| file.with_file_name(name.replace("NAME", &stem));
     let copies = ["NAME_old.rs", "NAME copy.rs", "old/NAME.rs", "NAME.rs~", "#NAME.rs#"].map(path);
@@ -48,7 +48,7 @@ pub(crate) fn add_spares(file: &Path, text: &str) -> Vec<PathBuf> {
 }
 
 /// A workbook with one lab, two questions, and one exercise that the learner has answered with `2`.
-pub(crate) fn small_workbook() -> (TempDir, Repo) {
+pub fn small_workbook() -> (TempDir, Repo) {
     let folder = tempfile::tempdir().expect("a temporary folder");
     for (path, text) in [
         ("Cargo.toml", ""),

@@ -1,5 +1,9 @@
 //! Generates starters, shims and catalogs from the solutions.
 
+pub mod catalog;
+pub mod shim;
+mod starter_comments;
+
 use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::fs;
@@ -8,10 +12,9 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, ensure};
 use lessons::programs::Program;
 use regions::lab_files::rust_sources;
+use regions::region::{self, Region};
 
-use crate::author::{catalog, shim, starter_comments};
 use crate::exercises::{self, Exercise};
-use crate::region::{self, Region};
 use crate::repo::{self, Lab, Repo};
 use crate::source;
 
@@ -19,7 +22,7 @@ use crate::source;
 pub(crate) type Files = BTreeMap<PathBuf, String>;
 
 /// `cargo workbook author generate`.
-pub(crate) fn generate(repo: &Repo) -> Result<()> {
+pub fn generate(repo: &Repo) -> Result<()> {
     let mut written = 0;
     for lab in &repo.labs {
         // Only the old sources still name these modules.
@@ -46,7 +49,7 @@ pub(crate) fn generate(repo: &Repo) -> Result<()> {
 }
 
 /// All generated files of one lab.
-pub(crate) fn files(repo: &Repo, lab: &Lab) -> Result<Files> {
+pub fn files(repo: &Repo, lab: &Lab) -> Result<Files> {
     let task = exercises::task(repo, lab)?;
     let mut files = starters(repo, lab, &exercises::load_all(repo, lab)?)?;
     files.insert(lab.lab.join("tests/score.rs"), shim::text(lab, &lab.package(), task.as_ref()));
@@ -57,7 +60,7 @@ pub(crate) fn files(repo: &Repo, lab: &Lab) -> Result<Files> {
 }
 
 /// Source files in a lab that have no counterpart in the solution.
-pub(crate) fn orphans(repo: &Repo, lab: &Lab) -> Result<Vec<PathBuf>> {
+pub fn orphans(repo: &Repo, lab: &Lab) -> Result<Vec<PathBuf>> {
     let wanted = files(repo, lab)?;
     let source = lab.lab.join("src");
     let existing = rust_sources(&repo.path(&lab.lab)).into_iter().map(|file| source.join(file));
@@ -147,7 +150,7 @@ fn without_anchors(text: &str) -> String {
 }
 
 /// The indented lines that a region starts with.
-pub(crate) fn first_body(exercise: &Exercise, region: &Region) -> String {
+pub fn first_body(exercise: &Exercise, region: &Region) -> String {
     match exercise.buggy_bodies().get(&region.name()) {
         Some(body) => region::reindent(body, &region.indent),
         None => format!("{}{}\n", region.indent, unwritten(exercise)),
@@ -155,7 +158,7 @@ pub(crate) fn first_body(exercise: &Exercise, region: &Region) -> String {
 }
 
 /// The body of an unwritten exercise: a `todo!`, an almost empty program, or the starter design of a task.
-pub(crate) fn unwritten(exercise: &Exercise) -> String {
+pub fn unwritten(exercise: &Exercise) -> String {
     if let Some(starter) = &exercise.starter {
         return starter.clone();
     }
@@ -164,20 +167,20 @@ pub(crate) fn unwritten(exercise: &Exercise) -> String {
 }
 
 /// The `todo!` that names an exercise.
-pub(crate) fn todo(exercise: &Exercise) -> String {
+pub fn todo(exercise: &Exercise) -> String {
     let title =
         exercise.title.replace('\\', "\\\\").replace('"', "\\\"").replace('{', "{{").replace('}', "}}");
     format!("todo!(\"lab {}: {title}\")", exercise.id)
 }
 
 /// Whether a file holds a solution's unit tests, which the starter omits.
-pub(crate) fn is_for_tests(file: &Path) -> bool {
+pub fn is_for_tests(file: &Path) -> bool {
     let file = file.strip_prefix("src").unwrap_or(file);
     file.starts_with("tests") || file.ends_with("tests.rs")
 }
 
 /// Removes a solution's unit tests, which need dependencies that a lab does not have.
-pub(crate) fn without_tests(text: &str) -> String {
+pub fn without_tests(text: &str) -> String {
     let mut out = String::new();
     let mut lines = text.lines().peekable();
     while let Some(line) = lines.next() {

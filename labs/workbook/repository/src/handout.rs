@@ -13,13 +13,13 @@ use std::hash::{BuildHasher, Hasher, RandomState};
 
 use anyhow::{Context, Result, bail};
 use regions::seals::checksum;
-pub(crate) use regions::seals::{sealed, unsealed};
+pub use regions::seals::{sealed, unsealed};
 use serde::{Deserialize, Serialize};
 
 use crate::repo::{self, Repo};
 
 /// The file at the root that marks a copy as a handout.
-pub(crate) const FILE: &str = "handout.toml";
+pub const FILE: &str = "handout.toml";
 
 const HEAD: &str = "\
 # This copy of the workbook is a handout: the reference answers in solutions/ compile and run, but their bodies are
@@ -32,7 +32,7 @@ const HEAD: &str = "\
 /// The contents of `handout.toml`.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Handout {
+pub struct Handout {
     /// The checksum of the key, if there is one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     key: Option<String>,
@@ -40,23 +40,23 @@ pub(crate) struct Handout {
 
 impl Handout {
     /// Loads `handout.toml`. Returns `None` if this repository is not a handout.
-    pub(crate) fn load(repo: &Repo) -> Result<Option<Handout>> {
+    pub fn load(repo: &Repo) -> Result<Option<Handout>> {
         let path = repo.path(FILE);
         Ok(path.is_file().then(|| repo::read_toml(&path)).transpose()?)
     }
 
     /// Creates a handout in which this key unlocks the answers. Without a key, learners cannot give up.
-    pub(crate) fn with_key(key_text: Option<&str>) -> Handout {
+    pub fn with_key(key_text: Option<&str>) -> Handout {
         Handout { key: key_text.map(checksum) }
     }
 
-    pub(crate) fn text(&self) -> Result<String> {
+    pub fn text(&self) -> Result<String> {
         let body = toml::to_string(self).context("cannot store the key")?;
         Ok(format!("{HEAD}{body}"))
     }
 
     /// Checks whether this key allows showing the answer to a failing exercise.
-    pub(crate) fn may_give_up(&self, key_text: Option<&str>) -> Result<()> {
+    pub fn may_give_up(&self, key_text: Option<&str>) -> Result<()> {
         let first = "This is a handout: you can see a reference answer once your own passes";
         match (&self.key, key_text) {
             (None, _) => bail!("{first}, and not before. Try a hint: cargo workbook hint N.M"),
@@ -70,7 +70,7 @@ impl Handout {
 }
 
 /// Generates a random key from letters that are easy to read aloud.
-pub(crate) fn new_key() -> String {
+pub fn new_key() -> String {
     const LETTERS: &[u8] = b"bcdfghjkmnpqrstvwxz";
     let mut rest = RandomState::new().build_hasher().finish();
     let mut letters = std::iter::from_fn(|| {

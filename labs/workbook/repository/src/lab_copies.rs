@@ -16,14 +16,14 @@ use serde_json::Value;
 use crate::repo::{Lab, Repo};
 
 /// The environment variable that tells the wrapper where the copies are.
-pub(crate) const COPIES: &str = "WORKBOOK_COPIES";
+pub const COPIES: &str = "WORKBOOK_COPIES";
 
 /// The folder, in `target`, of the copies for nodes. Only these are built for learners.
 const NODES: &str = "mine";
 
 /// The purpose of a set of copies. Cargo keeps a separate build for each.
 #[derive(Clone, Copy)]
-pub(crate) enum Purpose {
+pub enum Purpose {
     Nodes,
     Mistakes,
     Mutants,
@@ -39,24 +39,24 @@ impl Purpose {
     }
 
     /// The folder of a lab's copy.
-    pub(crate) fn folder(self, repo: &Repo, lab: &Lab) -> PathBuf {
+    pub fn folder(self, repo: &Repo, lab: &Lab) -> PathBuf {
         self.all_copies(repo).join(lab.package())
     }
 
     /// The cargo option for a lab that has a copy. The value is arbitrary: a different profile setting makes
     /// cargo keep this build separate from the lab's normal one.
-    pub(crate) fn option(self, lab: &Lab) -> String {
+    pub fn option(self, lab: &Lab) -> String {
         format!("--config=profile.dev.package.{}.codegen-units={}", lab.package(), 65 + self as u8)
     }
 
     /// The environment variables for cargo.
-    pub(crate) fn environment(self, repo: &Repo) -> [(&'static str, PathBuf); 2] {
+    pub fn environment(self, repo: &Repo) -> [(&'static str, PathBuf); 2] {
         [(COPIES, self.all_copies(repo)), ("RUSTC_WRAPPER", env::current_exe().unwrap_or_default())]
     }
 }
 
 /// Runs the compiler command in `args`. If the crate is a lab that has a copy, compiles the copy instead.
-pub(crate) fn compile(copies: &Path, args: &[String]) -> ExitCode {
+pub fn compile(copies: &Path, args: &[String]) -> ExitCode {
     let Some((compiler, args)) = args.split_first() else { return ExitCode::FAILURE };
     let copy = copies.join(env::var_os("CARGO_PKG_NAME").unwrap_or_default());
     match run_compiler(compiler, args, &copy, &mut io::stderr()) {
@@ -69,7 +69,7 @@ pub(crate) fn compile(copies: &Path, args: &[String]) -> ExitCode {
 }
 
 /// Runs the compiler on `copy`, if that exists, and writes the messages that may be shown to `out`.
-pub(crate) fn run_compiler(
+pub fn run_compiler(
     compiler: &str,
     args: &[String],
     copy: &Path,

@@ -8,9 +8,9 @@ use anyhow::{Context, Result};
 
 /// A lab, or one of its exercises.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct LabName {
-    pub(crate) lab: u32,
-    pub(crate) exercise: Option<u32>,
+pub struct LabName {
+    pub lab: u32,
+    pub exercise: Option<u32>,
 }
 
 impl fmt::Display for LabName {
@@ -33,7 +33,7 @@ impl FromStr for LabName {
 }
 
 /// Parses any name of a lab, and returns its number.
-pub(crate) fn lab(text: &str) -> Result<u32> {
+pub fn lab(text: &str) -> Result<u32> {
     text.parse().map(|name: LabName| name.lab)
 }
 

@@ -4,24 +4,24 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
-pub(crate) use lessons::labs::Lab;
-pub(crate) use lessons::read_toml;
-pub(crate) use regions::files::{read, slashes, sorted_entries, write};
+pub use lessons::labs::Lab;
+pub use lessons::read_toml;
+pub use regions::files::{read, slashes, sorted_entries, write};
 use terminal::Folder;
 
 /// The repository and its labs.
 #[derive(Clone)]
-pub(crate) struct Repo {
+pub struct Repo {
     /// The directory with the workspace's `Cargo.toml`.
-    pub(crate) root: PathBuf,
-    pub(crate) labs: Vec<Lab>,
+    pub root: PathBuf,
+    pub labs: Vec<Lab>,
     /// The folder of the nodes' logs and data, if it is not the usual one.
-    pub(crate) nodes_folder: Option<PathBuf>,
+    pub nodes_folder: Option<PathBuf>,
 }
 
 impl Repo {
     /// Finds the workbook that contains the current directory.
-    pub(crate) fn find() -> Result<Repo> {
+    pub fn find() -> Result<Repo> {
         let here = std::env::current_dir().context("cannot read the current directory")?;
         let root = enclosing_root(&here).with_context(|| {
             format!(
@@ -32,12 +32,12 @@ impl Repo {
         Repo::open(root)
     }
 
-    pub(crate) fn open(root: &Path) -> Result<Repo> {
+    pub fn open(root: &Path) -> Result<Repo> {
         Ok(Repo { root: root.to_path_buf(), labs: lessons::labs::load(root)?, nodes_folder: None })
     }
 
     /// Finds a lab by its number. The error lists the labs.
-    pub(crate) fn lab(&self, id: u32) -> Result<&Lab> {
+    pub fn lab(&self, id: u32) -> Result<&Lab> {
         self.labs.iter().find(|lab| lab.id == id).with_context(|| {
             let known: Vec<_> = self.labs.iter().map(|lab| lab.id.to_string()).collect();
             format!("there is no lab {id}. Available labs: {}", known.join(", "))
@@ -45,26 +45,26 @@ impl Repo {
     }
 
     /// The absolute path of a file in the repository.
-    pub(crate) fn path(&self, relative: impl AsRef<Path>) -> PathBuf {
+    pub fn path(&self, relative: impl AsRef<Path>) -> PathBuf {
         self.root.join(relative)
     }
 }
 
 /// The current folder, for printing paths that are relative to the root of its workbook.
-pub(crate) fn here() -> Folder {
+pub fn here() -> Folder {
     let here = std::env::current_dir().unwrap_or_default();
     enclosing_root(&here).map_or_else(Folder::default, |root| Folder::new(root, &here))
 }
 
 /// The root of the workbook that contains `folder`, if there is one.
-pub(crate) fn enclosing_root(folder: &Path) -> Option<&Path> {
+pub fn enclosing_root(folder: &Path) -> Option<&Path> {
     folder.ancestors().find(|path| {
         path.join("Cargo.toml").is_file() && path.join("labs").is_dir() && path.join("solutions").is_dir()
     })
 }
 
 /// Copies a file with its permissions, and creates the parent directories of the copy.
-pub(crate) fn copy(from: &Path, to: &Path) -> Result<()> {
+pub fn copy(from: &Path, to: &Path) -> Result<()> {
     let copied = to.parent().map_or(Ok(()), fs::create_dir_all).and_then(|()| fs::copy(from, to));
     copied.map(drop).with_context(|| format!("cannot copy {} to {}", from.display(), to.display()))
 }

@@ -1,5 +1,6 @@
 //! Runs a lab's suite, and saves the result.
 
+pub mod rebuild;
 mod suite_output;
 
 use std::env;
@@ -14,16 +15,16 @@ use terminal::say;
 
 use self::suite_output::output_with_progress;
 use crate::cargo::cargo;
+use crate::exercises;
 use crate::lab_name::LabName;
 use crate::next::current;
 use crate::progress::Progress;
 use crate::progress::history::{self, Digests};
 use crate::repo::{self, Lab, Repo};
-use crate::{exercises, rebuild};
 
 /// Scores the code in a lab or an exercise that has no score, for a command that depends on the result. The
 /// default is the current lab.
-pub(crate) fn score_unscored(repo: &Repo, name: Option<LabName>) -> Result<()> {
+pub fn score_unscored(repo: &Repo, name: Option<LabName>) -> Result<()> {
     let progress = Progress::load(repo)?;
     let lab = match name {
         Some(name) => repo.lab(name.lab)?,
@@ -43,7 +44,7 @@ pub(crate) fn score_unscored(repo: &Repo, name: Option<LabName>) -> Result<()> {
 
 /// Those of these exercises whose current code fails. Scores the ones that have no score for that code, and
 /// returns `None` if that gives no score.
-pub(crate) fn failing_now(repo: &Repo, lab: &Lab, mut ids: Vec<String>) -> Result<Option<Vec<String>>> {
+pub fn failing_now(repo: &Repo, lab: &Lab, mut ids: Vec<String>) -> Result<Option<Vec<String>>> {
     if ids.is_empty() {
         return Ok(Some(ids));
     }
@@ -64,14 +65,14 @@ pub(crate) fn failing_now(repo: &Repo, lab: &Lab, mut ids: Vec<String>) -> Resul
 }
 
 /// The named exercises of one lab. An empty list means the whole lab.
-pub(crate) fn named_exercises(names: &[LabName], lab: u32) -> Vec<String> {
+pub fn named_exercises(names: &[LabName], lab: u32) -> Vec<String> {
     let own = names.iter().filter(|name| name.lab == lab);
     own.map(|name| name.exercise.map(|_| name.to_string())).collect::<Option<_>>().unwrap_or_default()
 }
 
 /// Scores a lab or its named exercises, and saves the result. If the lab gives no score, the report has an
 /// `error` instead of exercises.
-pub(crate) fn score(repo: &Repo, lab: &Lab, names: &[LabName], all: bool, show: bool) -> Result<Report> {
+pub fn score(repo: &Repo, lab: &Lab, names: &[LabName], all: bool, show: bool) -> Result<Report> {
     let (only, digests) = (named_exercises(names, lab.id), history::digests(repo, lab)?);
     if show {
         warn_of_long_build(repo, lab);
@@ -87,12 +88,7 @@ pub(crate) fn score(repo: &Repo, lab: &Lab, names: &[LabName], all: bool, show: 
 
 /// Scores a lab or its named exercises and saves the result, without printing. The screen is limited to
 /// `rows`.
-pub(crate) fn score_for_watch(
-    repo: &Repo,
-    lab: &Lab,
-    names: &[LabName],
-    rows: Option<usize>,
-) -> Result<Output> {
+pub fn score_for_watch(repo: &Repo, lab: &Lab, names: &[LabName], rows: Option<usize>) -> Result<Output> {
     let mut command = suite_for_reader(repo, &lab.package());
     command.envs(rows.map(|rows| ("SCORE_ROWS", rows.to_string())));
     let (only, digests) = (named_exercises(names, lab.id), history::digests(repo, lab)?);
@@ -139,18 +135,18 @@ fn remember(
 }
 
 /// The output of one run of a suite.
-pub(crate) struct Output {
+pub struct Output {
     /// `None` if the run gave no score.
-    pub(crate) report: Option<Report>,
+    pub report: Option<Report>,
     /// Standard error: the compiler's warnings and errors.
-    pub(crate) compiler: String,
+    pub compiler: String,
     /// Standard output: the score screen.
-    pub(crate) screen: String,
+    pub screen: String,
 }
 
 /// Builds and runs a package's suite, or only some exercises. Returns `None` if there is no score, usually
 /// because of a compile error.
-pub(crate) fn run_suite(repo: &Repo, package: &str, only: &[String], show: bool) -> Result<Option<Report>> {
+pub fn run_suite(repo: &Repo, package: &str, only: &[String], show: bool) -> Result<Option<Report>> {
     let command = if show { suite_for_reader(repo, package) } else { suite(repo, package) };
     let Output { report, compiler, screen } = capture(repo, package, command, only)?;
     if show || report.is_none() {
@@ -163,7 +159,7 @@ pub(crate) fn run_suite(repo: &Repo, package: &str, only: &[String], show: bool)
 }
 
 /// The screen of `cargo test -p PACKAGE -- ARGUMENTS`, without colours and with no limit on its size.
-pub(crate) fn plain_screen(repo: &Repo, package: &str, arguments: &[String]) -> Result<String> {
+pub fn plain_screen(repo: &Repo, package: &str, arguments: &[String]) -> Result<String> {
     let mut command = suite(repo, package);
     command.env("NO_COLOR", "1").env_remove("CLICOLOR_FORCE").env_remove("COLUMNS").env_remove("SCORE_ROWS");
     Ok(capture(repo, package, command, arguments)?.screen)
@@ -181,13 +177,13 @@ fn suite_for_reader(repo: &Repo, package: &str) -> Command {
 }
 
 /// The variable that makes the suite print paths from the current folder, although it runs in another one.
-pub(crate) fn users_folder() -> Option<(&'static str, PathBuf)> {
+pub fn users_folder() -> Option<(&'static str, PathBuf)> {
     Some(("SCORE_FOLDER", env::current_dir().ok()?))
 }
 
 /// Cargo's standard error. The compiler's locations are relative to the root, so they are converted, but the
 /// code that it quotes is not.
-pub(crate) fn compiler_messages(stderr: &[u8]) -> String {
+pub fn compiler_messages(stderr: &[u8]) -> String {
     let here = repo::here();
     let convert = |line: &str| {
         let is_location = terminal::plain(line).trim_start().starts_with("--> ");
@@ -208,7 +204,7 @@ fn capture(repo: &Repo, package: &str, mut suite: Command, only: &[String]) -> R
 }
 
 /// Runs a package's suite on the code that is on disk, and captures its output.
-pub(crate) fn fresh_output(repo: &Repo, package: &str, suite: &mut Command) -> Result<process::Output> {
+pub fn fresh_output(repo: &Repo, package: &str, suite: &mut Command) -> Result<process::Output> {
     /// One rebuild is enough, unless the learner saves a file during it.
     const MAX_REBUILDS: usize = 3;
     let Some(lab) = repo.labs.iter().find(|lab| lab.package() == package) else {
@@ -228,7 +224,7 @@ pub(crate) fn fresh_output(repo: &Repo, package: &str, suite: &mut Command) -> R
 }
 
 /// The command that runs a package's suite. Arguments after `--` go to the harness.
-pub(crate) fn suite(repo: &Repo, package: &str) -> Command {
+pub fn suite(repo: &Repo, package: &str) -> Command {
     let mut command = cargo();
     // A quiet cargo would not say that it waits for a lock. Its output must not depend on the learner's
     // settings.
@@ -243,13 +239,13 @@ pub(crate) fn suite(repo: &Repo, package: &str) -> Command {
 }
 
 /// An empty file for the harness to write. It is removed when the path is dropped.
-pub(crate) fn temporary_file() -> Result<TempPath> {
+pub fn temporary_file() -> Result<TempPath> {
     let file = NamedTempFile::with_suffix(".json").context("cannot create a temporary file")?;
     Ok(file.into_temp_path())
 }
 
 /// The topic that lists the known mistake, or else the first that matches the fingerprint.
-pub(crate) fn hint_topic<'a>(topics: &'a [Topic], score: &Score) -> Option<&'a Topic> {
+pub fn hint_topic<'a>(topics: &'a [Topic], score: &Score) -> Option<&'a Topic> {
     let Diagnosis { fingerprint, mistake } = score.diagnosis.as_ref()?;
     let own = || topics.iter().filter(|topic| topic.exercise == score.id);
     let known = mistake.as_ref().and_then(|name| own().find(|topic| topic.mistakes.contains(name)));

@@ -1,28 +1,30 @@
 //! Reads source files in any common encoding, with Unix or Windows line endings.
 
+pub mod imports;
+
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
-pub(crate) use regions::files::decode as text;
+pub use regions::files::decode as text;
 use regions::lab_files::exercise_file;
 
 use crate::exercises::Exercise;
 use crate::repo::{Lab, Repo};
 
 /// Reads and decodes a learner's source file.
-pub(crate) fn read(path: &Path) -> Result<String> {
+pub fn read(path: &Path) -> Result<String> {
     let bytes = fs::read(path).with_context(|| format!("cannot read {}", path.display()))?;
     Ok(text(&bytes))
 }
 
 /// The learner's file that has an exercise's regions, relative to the repository root.
-pub(crate) fn file_of(repo: &Repo, lab: &Lab, exercise: &Exercise) -> PathBuf {
+pub fn file_of(repo: &Repo, lab: &Lab, exercise: &Exercise) -> PathBuf {
     lab.lab.join(exercise_file(&repo.path(&lab.lab), exercise.file.as_ref(), &exercise.id))
 }
 
 /// Whether the file has this text, ignoring line endings. The encoding must be UTF-8, as the compiler
 /// requires.
-pub(crate) fn has_text(path: &Path, text: &str) -> bool {
+pub fn has_text(path: &Path, text: &str) -> bool {
     fs::read_to_string(path).is_ok_and(|found| found.replace("\r\n", "\n") == text)
 }

@@ -9,16 +9,15 @@ use std::ops::Range;
 use std::path::Path;
 
 use anyhow::{Context, Result, anyhow};
-
-use crate::region::{self, Marker, Region};
-use crate::scanner::{Code, function};
+use regions::region::{self, Marker, Region};
+use regions::scanner::{Code, function};
 
 /// A source file with folded regions: each region is reduced to its opening marker.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Parts {
+pub struct Parts {
     pub(crate) folded: String,
     /// The text between each region's markers, including line endings.
-    pub(crate) answers: BTreeMap<String, String>,
+    pub answers: BTreeMap<String, String>,
     /// The regions that could not be found.
     pub(crate) lost: Vec<String>,
 }
@@ -34,7 +33,7 @@ struct Found {
 }
 
 /// Splits a learner's source file. `starter` is the file's original text.
-pub(crate) fn split_answers(path: &Path, text: &str, starter: &str) -> Result<Parts> {
+pub fn split_answers(path: &Path, text: &str, starter: &str) -> Result<Parts> {
     let (code, lines) = (Code::of(text), Lines::of(text));
     let markers = markers(&code, &lines);
     let mut found: Vec<Found> = Vec::new();
@@ -188,7 +187,7 @@ pub(crate) fn unfold(folded: &str, expected: &[Region], body: impl Fn(&Region) -
 }
 
 /// Fills a starter's regions with answers. Unanswered regions are left unchanged.
-pub(crate) fn filled(path: &Path, starter: &str, answers: &BTreeMap<String, String>) -> Result<String> {
+pub fn filled(path: &Path, starter: &str, answers: &BTreeMap<String, String>) -> Result<String> {
     let given = split_answers(path, starter, starter)?;
     let body =
         |region: &Region| answers.get(&region.name()).unwrap_or(&given.answers[&region.name()]).clone();

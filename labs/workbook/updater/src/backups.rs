@@ -7,11 +7,11 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, anyhow, bail};
+use repository::backup;
+use repository::repo::{self, Repo};
 
-use super::file_tree::FileTree;
-use super::releases::Base;
-use crate::backup;
-use crate::repo::{self, Repo};
+use crate::file_tree::FileTree;
+use crate::releases::Base;
 
 /// The archive of the release that the learner's folder was based on. It exists only during an update.
 const BASE: &str = "base.tar.gz";
@@ -19,10 +19,10 @@ const BASE: &str = "base.tar.gz";
 const NEW: &str = "new";
 
 /// An exclusive lock, held for the duration of an update.
-pub(super) struct Lock(#[expect(dead_code, reason = "the lock lasts as long as the file is open")] File);
+pub(crate) struct Lock(#[expect(dead_code, reason = "the lock lasts as long as the file is open")] File);
 
 /// Takes the update lock, which also checks that the folder is writable.
-pub(super) fn lock(repo: &Repo) -> Result<Lock> {
+pub(crate) fn lock(repo: &Repo) -> Result<Lock> {
     let backups = repo.path(backup::FOLDER);
     let unwritable =
         |error: &dyn Display| anyhow!("cannot write in {}: {error}. Nothing was changed", backups.display());
@@ -36,14 +36,14 @@ pub(super) fn lock(repo: &Repo) -> Result<Lock> {
 }
 
 /// One numbered backup folder.
-pub(super) struct Backup {
+pub(crate) struct Backup {
     root: PathBuf,
     folder: PathBuf,
 }
 
 impl Backup {
     /// The backup of an interrupted update, and the release that the update started from.
-    pub(super) fn unfinished(repo: &Repo) -> Result<Option<(Backup, Base)>> {
+    pub(crate) fn unfinished(repo: &Repo) -> Result<Option<(Backup, Base)>> {
         if !repo.path(backup::FOLDER).is_dir() {
             return Ok(None);
         }
@@ -57,7 +57,7 @@ impl Backup {
     }
 
     /// Copies the files to a new backup folder.
-    pub(super) fn make(repo: &Repo, files: &BTreeSet<PathBuf>) -> Result<Backup> {
+    pub(crate) fn make(repo: &Repo, files: &BTreeSet<PathBuf>) -> Result<Backup> {
         Ok(Backup { root: repo.root.clone(), folder: repo.path(backup::make(repo, files)?) })
     }
 
@@ -68,7 +68,7 @@ impl Backup {
     }
 
     /// Reads the learner's version of a file: the backup, unless the file was edited after the interruption.
-    pub(super) fn read(&self, path: &Path) -> Option<Vec<u8>> {
+    pub(crate) fn read(&self, path: &Path) -> Option<Vec<u8>> {
         let written = |path: &Path| fs::metadata(path).and_then(|found| found.modified()).ok();
         let (copy, file) = (self.folder.join(path), self.root.join(path));
         let is_newer = written(&file) > written(&self.folder.join(BASE));
@@ -76,7 +76,7 @@ impl Backup {
     }
 
     /// Applies an update. All new files are on disk before the first old one is replaced.
-    pub(super) fn replace(&self, base: &Base, write: &FileTree, remove: &[PathBuf]) -> Result<()> {
+    pub(crate) fn replace(&self, base: &Base, write: &FileTree, remove: &[PathBuf]) -> Result<()> {
         let (new, record) = (self.folder.join(NEW), self.folder.join(BASE));
         let is_resumed = record.exists();
         let _ = fs::remove_dir_all(&new);
@@ -117,7 +117,7 @@ impl Backup {
     }
 
     /// Marks the update as complete. Returns the backup folder's relative path, unless it is empty.
-    pub(super) fn finish(self) -> Result<Option<PathBuf>> {
+    pub(crate) fn finish(self) -> Result<Option<PathBuf>> {
         let record = self.folder.join(BASE);
         fs::remove_file(&record).with_context(|| format!("cannot remove {}", record.display()))?;
         // `remove_dir` only succeeds if the folder is empty.

@@ -7,13 +7,13 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::Result;
+use repository::{backup, repo};
 
-use super::file_tree::{File, FileTree};
-use super::git::Git;
-use super::newest_release::Release;
-use super::plan::Read;
-use super::releases::{Base, FOLDER, Releases, checksum};
-use crate::{backup, repo};
+use crate::file_tree::{File, FileTree};
+use crate::git::Git;
+use crate::newest_release::Release;
+use crate::plan::Read;
+use crate::releases::{Base, FOLDER, Releases, checksum};
 
 /// Stands in for a checksum if we cannot know which version of the file the copy started with.
 const UNKNOWN: &str = "unknown";
@@ -23,7 +23,7 @@ fn record_path(root: &Path) -> PathBuf {
 }
 
 /// Records that the copy in `root` is now based on this release.
-pub(super) fn store(root: &Path, release: &FileTree) -> Result<()> {
+pub(crate) fn store(root: &Path, release: &FileTree) -> Result<()> {
     repo::write(&root.join(backup::FOLDER).join(".gitignore"), "*\n")?;
     let bytes = Base::of_tree(String::new(), release).record().packed()?;
     File { bytes, executable: false }.write(&record_path(root))
@@ -35,7 +35,7 @@ fn stored(root: &Path) -> Option<Base> {
 }
 
 /// The base of the files that `read` returns: those in `root`, or those of its last commit.
-pub(super) fn find(root: &Path, git: Option<&Git>, release: &Release, read: Read<'_>) -> Result<Base> {
+pub(crate) fn find(root: &Path, git: Option<&Git>, release: &Release, read: Read<'_>) -> Result<Base> {
     let known = known_releases(read);
     if let (Some(git), Some(commit)) = (git, &release.commit)
         && let Some(ancestor) = git.merge_base(&git.head()?, commit)
@@ -62,7 +62,7 @@ pub(super) fn find(root: &Path, git: Option<&Git>, release: &Release, read: Read
 
 /// The copy's own list of releases, which shows how old its files are.
 fn known_releases(read: Read<'_>) -> Option<Releases> {
-    toml::from_str(&crate::source::text(&read(&Path::new(FOLDER).join("releases.toml"))?)).ok()
+    toml::from_str(&repository::source::text(&read(&Path::new(FOLDER).join("releases.toml"))?)).ok()
 }
 
 /// A base that also has the original of each file that the learner has changed or deleted, for merging.

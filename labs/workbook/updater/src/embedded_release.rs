@@ -5,15 +5,15 @@
 //! them, because it runs inside a copy of the workbook.
 
 use anyhow::Result;
+use repository::generate;
+use repository::repo::Repo;
 
-use super::file_tree::{File, FileTree};
-use crate::author::generate;
-use crate::repo::Repo;
+use crate::file_tree::{File, FileTree};
 
 static ARCHIVE: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/workbook.tar.gz"));
 
 /// Why [`tree`] finds no release, as the build script decides it.
-pub(super) const WHY_MISSING: &str =
+pub(crate) const WHY_MISSING: &str =
     "this program includes no release, because it is a debug build or lacks the default features";
 
 /// The embedded release, if this program has one.
@@ -22,7 +22,7 @@ pub(crate) fn tree() -> Result<Option<FileTree>> {
 }
 
 /// The files of this repository, with every lab reset to its starter.
-pub(crate) fn around(repo: &Repo) -> Result<FileTree> {
+pub fn around(repo: &Repo) -> Result<FileTree> {
     let mut tree = FileTree::of_folder(&repo.root)?;
     for lab in &repo.labs {
         // Helper modules and spare copies are the learner's work too.

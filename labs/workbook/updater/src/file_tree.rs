@@ -14,14 +14,14 @@ use flate2::write::GzEncoder;
 
 /// A file's contents, and whether it is executable.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct File {
-    pub(crate) bytes: Vec<u8>,
-    pub(crate) executable: bool,
+pub struct File {
+    pub bytes: Vec<u8>,
+    pub executable: bool,
 }
 
 /// Files, keyed by path relative to the repository root.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub(crate) struct FileTree(pub(crate) BTreeMap<PathBuf, File>);
+pub struct FileTree(pub BTreeMap<PathBuf, File>);
 
 /// The binary file that the macOS Finder writes into the folders that it shows.
 const FINDER_FILE: &str = ".DS_Store";
@@ -40,7 +40,7 @@ pub(crate) fn is_empty_folder(folder: &Path) -> bool {
 
 impl FileTree {
     /// The files below a folder.
-    pub(crate) fn of_folder(root: &Path) -> Result<FileTree> {
+    pub fn of_folder(root: &Path) -> Result<FileTree> {
         let mut tree = FileTree::default();
         let mut left = vec![PathBuf::new()];
         while let Some(next) = left.pop() {
@@ -81,12 +81,12 @@ impl FileTree {
     }
 
     /// The files of a compressed archive.
-    pub(crate) fn unpacked(archive: &[u8]) -> Result<FileTree> {
+    pub fn unpacked(archive: &[u8]) -> Result<FileTree> {
         FileTree::of_tar(GzDecoder::new(archive))
     }
 
     /// Packs the files into a compressed archive. The result is reproducible.
-    pub(crate) fn packed(&self) -> Result<Vec<u8>> {
+    pub fn packed(&self) -> Result<Vec<u8>> {
         let context = || "cannot pack a release";
         let mut archive = tar::Builder::new(GzEncoder::new(Vec::new(), Compression::best()));
         for (path, file) in &self.0 {
@@ -99,12 +99,12 @@ impl FileTree {
     }
 
     /// Writes all files below a folder.
-    pub(crate) fn write(&self, root: &Path) -> Result<()> {
+    pub fn write(&self, root: &Path) -> Result<()> {
         self.0.iter().try_for_each(|(path, file)| file.write(&root.join(path)))
     }
 
     /// Writes only the files that differ, so that cargo does not rebuild the others.
-    pub(crate) fn write_changes(&self, root: &Path) -> Result<()> {
+    pub fn write_changes(&self, root: &Path) -> Result<()> {
         let differs = |path: &Path, file: &File| fs::read(root.join(path)).ok().as_ref() != Some(&file.bytes);
         let mut changed = self.0.iter().filter(|(path, file)| differs(path, file));
         changed.try_for_each(|(path, file)| file.write(&root.join(path)))
@@ -112,7 +112,7 @@ impl FileTree {
 }
 
 impl File {
-    pub(crate) fn write(&self, path: &Path) -> Result<()> {
+    pub fn write(&self, path: &Path) -> Result<()> {
         let context = || format!("cannot write {}", path.display());
         if let Some(parent) = path.parent() {
             fs::create_dir_all(parent).with_context(context)?;

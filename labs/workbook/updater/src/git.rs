@@ -7,17 +7,17 @@ use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
 
-use super::file_tree::FileTree;
-use super::plan::Plan;
+use crate::file_tree::FileTree;
+use crate::plan::Plan;
 
 /// A git clone whose root is the workbook's root.
-pub(crate) struct Git {
+pub struct Git {
     root: PathBuf,
 }
 
 impl Git {
     /// Returns `None` if git is unusable, or if `root` is only a subfolder of a repository.
-    pub(crate) fn of(root: &Path) -> Option<Git> {
+    pub fn of(root: &Path) -> Option<Git> {
         let git = Git { root: root.to_path_buf() };
         let prefix = git.output_of(&["rev-parse", "--show-prefix"]).ok()?;
         prefix.is_empty().then_some(git)
@@ -108,7 +108,7 @@ impl Git {
     }
 
     /// All files of a commit.
-    pub(crate) fn tree(&self, commit: &str) -> Result<FileTree> {
+    pub fn tree(&self, commit: &str) -> Result<FileTree> {
         FileTree::of_tar(&run(&mut self.command(&["archive", "--format=tar", commit]))?[..])
     }
 
@@ -147,7 +147,7 @@ impl Git {
         };
         let tree = with_index(&["read-tree", head]).and_then(|_| {
             for path in &plan.remove {
-                with_index(&["update-index", "--force-remove", "--", &crate::repo::slashes(path)])?;
+                with_index(&["update-index", "--force-remove", "--", &repository::repo::slashes(path)])?;
             }
             with_index(&["add", "--ignore-removal", "--force", "."])?;
             with_index(&["write-tree"])
@@ -178,7 +178,7 @@ pub(crate) fn why_unusable(root: &Path) -> String {
 }
 
 /// Runs a git command, and returns its output. The error is the last line of git's error output.
-pub(crate) fn run(command: &mut Command) -> Result<Vec<u8>> {
+pub fn run(command: &mut Command) -> Result<Vec<u8>> {
     let output = command.output().context("cannot run git")?;
     if output.status.success() {
         return Ok(output.stdout);

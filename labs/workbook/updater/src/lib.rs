@@ -1,24 +1,25 @@
 //! `cargo workbook update`: brings a copy to a newer release, and keeps the learner's work.
 //!
+//! This crate is internal to `cargo workbook`, so any release may change its items.
+//!
 //! An update needs three versions of the workbook: the release that the copy was made from (the *base*), the
 //! copy as it is now, and the newest release. [`plan`] decides what to write. [`backups`] backs up the old
 //! files and writes the new ones. No old file is changed before all new files are on disk, and the next
 //! update finishes an interrupted one.
 
-pub(crate) mod answers;
+pub mod answers;
 mod backups;
 mod base_release;
-pub(crate) mod embedded_release;
-pub(crate) mod file_tree;
-pub(crate) mod git;
-pub(crate) mod imports;
+pub mod embedded_release;
+pub mod file_tree;
+pub mod git;
 mod line_merge;
 mod merge;
 mod new;
 pub(crate) mod newest_release;
-pub(crate) mod plan;
-pub(crate) mod releases;
-pub(crate) mod sealing;
+pub mod plan;
+pub mod releases;
+pub mod sealing;
 #[cfg(test)]
 mod tests;
 
@@ -26,23 +27,23 @@ use std::path::Path;
 
 use anyhow::Result;
 use colored::Colorize;
+use repository::handout::Handout;
+use repository::progress::Progress;
+use repository::repo::{self, Repo};
 use terminal::say;
 
 use self::backups::Backup;
 use self::git::Git;
-pub(crate) use self::new::{new, repair_handout};
+pub use self::new::{new, repair_handout};
 use self::newest_release::{Release, newest};
 use self::plan::Plan;
 use self::releases::{Base, Releases};
-use crate::handout::Handout;
-use crate::progress::Progress;
-use crate::repo::{self, Repo};
 
 /// Rebuilds the programs that were built from the old files.
 type Rebuild = fn(&Repo) -> Result<()>;
 
 /// Updates the copy to the newest release. With `check`, only reports what would happen.
-pub(crate) fn update(repo: &Repo, check: bool, rebuild: Rebuild) -> Result<()> {
+pub fn update(repo: &Repo, check: bool, rebuild: Rebuild) -> Result<()> {
     let git = Git::of(&repo.root);
     if let Some(git) = &git {
         git.require_idle()?;
@@ -152,6 +153,6 @@ fn renumber(progress: &mut Progress, plan: &Plan) {
 /// Deletes the old results of `cargo test`. They are saved in `progress.toml`, and use the old numbers.
 fn forget_scores(repo: &Repo) {
     for lab in &repo.labs {
-        let _ = std::fs::remove_file(crate::progress::last_score(repo, lab));
+        let _ = std::fs::remove_file(repository::progress::last_score(repo, lab));
     }
 }

@@ -7,14 +7,13 @@
 use std::ops::Range;
 
 use diffy::{DiffOptions, Line};
-
-use crate::scanner::function;
+use regions::scanner::function;
 
 /// The merged text, and the learner's lines that were dropped.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(super) struct Merged {
-    pub(super) text: String,
-    pub(super) dropped: Vec<String>,
+pub(crate) struct Merged {
+    pub(crate) text: String,
+    pub(crate) dropped: Vec<String>,
 }
 
 /// Replaces a range of the base's lines. The range of an insertion is empty.
@@ -25,7 +24,7 @@ struct Edit<'t> {
 }
 
 /// Applies the learner's edits and the release's edits to `base`.
-pub(super) fn merge(base: &str, learners: &str, release: &str) -> Merged {
+pub(crate) fn merge(base: &str, learners: &str, release: &str) -> Merged {
     // Without a final line ending, appending a line would also count as a change to the last one.
     let [base, learners, release] =
         [base, learners, release].map(|text| text.lines().flat_map(|line| [line, "\n"]).collect::<String>());

@@ -2,12 +2,13 @@
 
 use std::path::Path;
 
-use super::imports;
-use super::line_merge::{self, Merged};
+use repository::source::imports;
+
+use crate::line_merge::{self, Merged};
 
 /// A three-way merge of a lab's file. `answered` means that the learner has written in its regions, and may
 /// need an import that the release has removed.
-pub(super) fn merge(base: &str, learners: &str, release: &str, answered: bool) -> Merged {
+pub(crate) fn merge(base: &str, learners: &str, release: &str, answered: bool) -> Merged {
     if release == base {
         return Merged { text: learners.to_string(), dropped: Vec::new() };
     }
@@ -39,9 +40,9 @@ pub(super) fn merge(base: &str, learners: &str, release: &str, answered: bool) -
 
 /// An ordinary three-way merge of a file outside of the labs. Returns `None` for a conflict or a binary file,
 /// and if Cargo may reject the result.
-pub(super) fn merge_other(path: &Path, base: &[u8], learners: &[u8], release: &[u8]) -> Option<String> {
+pub(crate) fn merge_other(path: &Path, base: &[u8], learners: &[u8], release: &[u8]) -> Option<String> {
     let text = |bytes| str::from_utf8(bytes).ok().filter(|text| !text.contains('\0'));
-    let merged = diffy::merge(text(base)?, &crate::source::text(learners), text(release)?).ok()?;
+    let merged = diffy::merge(text(base)?, &repository::source::text(learners), text(release)?).ok()?;
     let is_usable = match path.extension().and_then(|extension| extension.to_str()) {
         // Cargo adds the learner's dependencies to the release's lock file at the next build.
         Some("lock") => false,

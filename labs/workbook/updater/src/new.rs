@@ -6,18 +6,19 @@ use std::{env, fs};
 use anyhow::{Context, Result, ensure};
 use lessons::mistakes::REDIS_7_0;
 use lessons::patches;
+use regions::region;
+use repository::generate::{self, catalog};
+use repository::handout::{self, Handout};
+use repository::repo::{self, Lab, Repo};
+use repository::{exercises, source};
 use terminal::say;
 
-use super::file_tree::{FileTree, is_empty_folder};
-use super::sealing::make as seal_all;
-use super::{base_release, embedded_release};
-use crate::author::{catalog, generate};
-use crate::handout::{self, Handout};
-use crate::repo::{self, Lab, Repo};
-use crate::{exercises, region, source};
+use crate::file_tree::{FileTree, is_empty_folder};
+use crate::sealing::make as seal_all;
+use crate::{base_release, embedded_release};
 
 /// Writes the workbook into an empty or new folder.
-pub(crate) fn new(folder: &Path) -> Result<()> {
+pub fn new(folder: &Path) -> Result<()> {
     ensure!(is_empty_folder(folder), "{} is not empty; the workbook needs an empty folder", folder.display());
     let tree = match embedded_release::tree()? {
         Some(tree) => tree,
@@ -35,7 +36,7 @@ pub(crate) fn new(folder: &Path) -> Result<()> {
 }
 
 /// Writes a release's files, and the record that the first update needs.
-pub(super) fn write_copy(release: &FileTree, folder: &Path) -> Result<()> {
+pub(crate) fn write_copy(release: &FileTree, folder: &Path) -> Result<()> {
     release.write(folder)?;
     base_release::store(folder, release)
 }
@@ -53,7 +54,7 @@ fn enclosing_workbook(here: &Path) -> Result<FileTree> {
 }
 
 /// Turns a release into a handout. A release from the teacher's handout is already sealed.
-pub(super) fn sealed(release: &FileTree, handout: &Handout) -> Result<FileTree> {
+pub(crate) fn sealed(release: &FileTree, handout: &Handout) -> Result<FileTree> {
     if release.0.contains_key(Path::new(handout::FILE)) {
         return Ok(release.clone());
     }
@@ -69,7 +70,7 @@ pub(super) fn sealed(release: &FileTree, handout: &Handout) -> Result<FileTree> 
 ///
 /// Releases up to 213ce8d know no bugs to fix, and those up to 98a9e18 know no whole programs. They write a
 /// bare `todo!` in place of the starter, and an incomplete catalog. They also copy the programs' patches.
-pub(crate) fn repair_handout(repo: &Repo) -> Result<()> {
+pub fn repair_handout(repo: &Repo) -> Result<()> {
     for lab in repo.labs.iter().filter(|_| repo.path(handout::FILE).exists()) {
         let solution = repo.path(&lab.solution);
         let has_patches = solution.join(patches::FOLDER).is_dir();
@@ -117,8 +118,9 @@ fn remove_patches(repo: &Repo, lab: &Lab) -> Result<()> {
 
 #[cfg(test)]
 mod tests {
+    use repository::fixture::small_workbook;
+
     use super::*;
-    use crate::fixture::small_workbook;
 
     #[test]
     fn a_debug_build_outside_a_workbook_advises_a_release_build() {

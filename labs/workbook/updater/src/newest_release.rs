@@ -4,10 +4,10 @@ use std::path::Path;
 
 use anyhow::{Context, Result};
 
-use super::embedded_release;
-use super::file_tree::FileTree;
-use super::git::{self, Git};
-use super::releases::Releases;
+use crate::embedded_release;
+use crate::file_tree::FileTree;
+use crate::git::{self, Git};
+use crate::releases::Releases;
 
 /// How to update without a remote.
 pub(crate) const INSTALL: &str = "The latest `workbook` program includes the latest release: run `cargo install --git \
@@ -17,7 +17,7 @@ pub(crate) const INSTALL: &str = "The latest `workbook` program includes the lat
 pub(crate) struct Release {
     pub(crate) tree: FileTree,
     /// The release's commit, if it was fetched with git.
-    pub(crate) commit: Option<String>,
+    pub commit: Option<String>,
     /// The message for a copy that is up to date. It says where we looked, and where a newer release may be.
     pub(crate) up_to_date: String,
 }
@@ -48,7 +48,7 @@ pub(crate) fn newest(git: Option<&Git>, root: &Path) -> Result<Release> {
 }
 
 /// Why no release can be fetched.
-pub(super) fn why_no_remote(git: Option<&Git>, root: &Path) -> String {
+pub(crate) fn why_no_remote(git: Option<&Git>, root: &Path) -> String {
     match git {
         Some(_) => "this clone has no remote to fetch a newer release from".to_string(),
         None if !root.join(".git").exists() => "this folder is not a git clone".to_string(),

@@ -5,22 +5,22 @@ use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
+use regions::region::{self, Region};
+use repository::{handout, repo};
 
-use super::answers;
-use super::file_tree::{File, FileTree};
-use super::merge::{merge, merge_other};
-use super::releases::{Base, FOLDER, Releases, checksum, is_learners};
-use crate::region::{self, Region};
-use crate::{handout, repo};
+use crate::answers;
+use crate::file_tree::{File, FileTree};
+use crate::merge::{merge, merge_other};
+use crate::releases::{Base, FOLDER, Releases, checksum, is_learners};
 
 /// Reads a file of the learner's copy. Returns `None` if it is missing.
 pub(crate) type Read<'r> = &'r dyn Fn(&Path) -> Option<Vec<u8>>;
 
 /// An update, ready to be written.
 #[derive(Debug, Default)]
-pub(crate) struct Plan {
+pub struct Plan {
     /// Files that change or are new.
-    pub(crate) write: FileTree,
+    pub write: FileTree,
     /// Files that the release no longer has.
     pub(crate) remove: Vec<PathBuf>,
     /// Files with the learner's changes that will be overwritten or removed. They are backed up first.
@@ -76,7 +76,7 @@ struct Source {
 }
 
 /// Plans the update of a copy from `base` to `release`.
-pub(crate) fn plan(release: &FileTree, base: &Base, is_handout: bool, read: Read<'_>) -> Result<Plan> {
+pub fn plan(release: &FileTree, base: &Base, is_handout: bool, read: Read<'_>) -> Result<Plan> {
     let since = Releases::of(release)?.since(&Releases::of(&base.texts)?);
     let mut plan = Plan::default();
     let mut answers: BTreeMap<String, Answer> = BTreeMap::new();
@@ -86,7 +86,7 @@ pub(crate) fn plan(release: &FileTree, base: &Base, is_handout: bool, read: Read
         if is_changed(path, &bytes, base, is_handout) {
             plan.keep.insert(path.to_path_buf());
         }
-        let text = crate::source::text(&bytes);
+        let text = repository::source::text(&bytes);
         sources.insert(path, take(path, &text, &starter, &since, &mut answers, &mut plan)?);
     }
     let kept = answers.iter().filter(|(_, answer)| answer.why.is_none());

@@ -7,13 +7,13 @@ use anyhow::{Context, Result};
 use serde::Deserialize;
 use sha1::{Digest, Sha1};
 
-use super::file_tree::{File, FileTree};
+use crate::file_tree::{File, FileTree};
 
 /// The answers to earlier releases, relative to the repository root. Handouts omit them.
-pub(crate) const ANSWERS: &str = "tests/releases/answers";
+pub const ANSWERS: &str = "tests/releases/answers";
 
 /// The folder of the releases, relative to the repository root.
-pub(crate) const FOLDER: &str = "tests/releases";
+pub const FOLDER: &str = "tests/releases";
 /// Lists the news and the changed exercises since each release.
 const LIST: &str = "tests/releases/releases.toml";
 /// The file in a release's record that has the checksums of all its files.
@@ -22,46 +22,46 @@ const SUMS: &str = "sums";
 /// `releases.toml`, the oldest release first.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Releases {
+pub struct Releases {
     #[serde(default, rename = "release")]
-    pub(crate) all: Vec<Release>,
+    pub all: Vec<Release>,
 }
 
 /// One release, and what has changed since.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Release {
+pub struct Release {
     /// The commit's short hash, which is also the name of its folder.
-    pub(crate) commit: String,
+    pub commit: String,
     /// What a learner must know or do after updating from this release, warnings first. An entry is
     /// identified by its text, so a reworded one counts as new.
     #[serde(default)]
     pub(crate) news: Vec<String>,
     /// The exercises whose old answers cannot be carried over unchanged.
     #[serde(default, rename = "exercise")]
-    pub(crate) changes: Vec<Change>,
+    pub changes: Vec<Change>,
 }
 
 /// A change to an exercise.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Change {
+pub struct Change {
     /// The exercise's number in the old release.
     pub(crate) was: String,
     /// Its new number, or `None` if it was removed.
-    pub(crate) now: Option<String>,
+    pub now: Option<String>,
     /// Why an old answer no longer fits, or `None` if it still does.
-    pub(crate) why: Option<String>,
+    pub why: Option<String>,
 }
 
 impl Releases {
     /// Reads a tree's list of releases. The oldest trees have none.
-    pub(crate) fn of(tree: &FileTree) -> Result<Releases> {
+    pub fn of(tree: &FileTree) -> Result<Releases> {
         tree.text(LIST).map_or(Ok(Releases::default()), |text| toml::from_str(&text).context(LIST))
     }
 
     /// The news and changes that the `older` list lacks. These apply to a copy that has the older list.
-    pub(crate) fn since(&self, older: &Releases) -> Releases {
+    pub fn since(&self, older: &Releases) -> Releases {
         let known = |commit: &str| older.all.iter().find(|release| release.commit == commit);
         let newer = |release: &Release| {
             let Some(known) = known(&release.commit) else { return release.clone() };
@@ -83,23 +83,23 @@ impl Releases {
 
 /// The original state of a learner's copy.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Base {
+pub struct Base {
     /// A description for messages: "the release 57d0aef".
     pub(crate) name: String,
     pub(crate) sums: BTreeMap<PathBuf, String>,
     /// Sources and manifests of the labs, and the list of releases.
-    pub(crate) texts: FileTree,
+    pub texts: FileTree,
 }
 
 impl FileTree {
     /// A file's text, or `None` if there is no such file.
-    pub(crate) fn text(&self, path: impl AsRef<Path>) -> Option<String> {
-        self.0.get(path.as_ref()).map(|file| crate::source::text(&file.bytes))
+    pub fn text(&self, path: impl AsRef<Path>) -> Option<String> {
+        self.0.get(path.as_ref()).map(|file| repository::source::text(&file.bytes))
     }
 }
 
 impl File {
-    pub(crate) fn text(text: String) -> File {
+    pub fn text(text: String) -> File {
         File { bytes: text.into_bytes(), executable: false }
     }
 }
@@ -112,7 +112,7 @@ pub(crate) fn checksum(bytes: &[u8]) -> String {
 }
 
 /// Whether learners edit this file: a lab's source or manifest.
-pub(crate) fn is_learners(path: &Path) -> bool {
+pub fn is_learners(path: &Path) -> bool {
     let parts: Vec<_> = path.iter().map(|part| part.to_string_lossy()).collect();
     match &parts[..] {
         [labs, lab, rest @ ..] if labs == "labs" && lab.starts_with("lab-") => match rest {
@@ -126,17 +126,18 @@ pub(crate) fn is_learners(path: &Path) -> bool {
 
 impl Base {
     /// Creates a base from all files of a commit.
-    pub(crate) fn of_tree(name: String, tree: &FileTree) -> Base {
+    pub fn of_tree(name: String, tree: &FileTree) -> Base {
         let sums = tree.0.iter().map(|(path, file)| (path.clone(), checksum(&file.bytes))).collect();
         let texts = tree.0.iter().filter(|(path, _)| is_learners(path) || *path == Path::new(LIST));
         Base { name, sums, texts: FileTree(texts.map(|(path, file)| (path.clone(), file.clone())).collect()) }
     }
 
     /// The contents of `tests/releases/COMMIT/starters.tar.gz`.
-    pub(crate) fn record(&self) -> FileTree {
+    pub fn record(&self) -> FileTree {
         let mut record = self.texts.clone();
-        let line =
-            |(path, checksum): (&PathBuf, &String)| format!("{checksum} {}\n", crate::repo::slashes(path));
+        let line = |(path, checksum): (&PathBuf, &String)| {
+            format!("{checksum} {}\n", repository::repo::slashes(path))
+        };
         record.0.insert(SUMS.into(), File::text(self.sums.iter().map(line).collect()));
         record
     }
@@ -167,7 +168,7 @@ impl Base {
     }
 
     /// Loads the record of a release.
-    pub(crate) fn released(newer: &FileTree, commit: &str) -> Result<Base> {
+    pub fn released(newer: &FileTree, commit: &str) -> Result<Base> {
         let path = Path::new(FOLDER).join(commit).join("starters.tar.gz");
         let file = newer.0.get(&path).with_context(|| format!("{} is missing", path.display()))?;
         Ok(Base::of_record(format!("the release {commit}"), FileTree::unpacked(&file.bytes)?))
@@ -176,8 +177,9 @@ impl Base {
 
 #[cfg(test)]
 mod tests {
+    use repository::repo::{self, Repo};
+
     use super::*;
-    use crate::repo::{self, Repo};
 
     const MAX_NEWS: usize = 5;
 

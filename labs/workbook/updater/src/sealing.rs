@@ -3,7 +3,7 @@
 //! The copy has the files that git tracks, without the history. It differs in these ways:
 //!
 //! - A solution's source is like its starter, but with a sealed body in place of each `todo!` (see
-//!   [`crate::handout`]). The unit tests in it are left out, because they give answers away.
+//!   [`repository::handout`]). The unit tests in it are left out, because they give answers away.
 //! - Of a solution's integration tests, only `score.rs` is kept. The others may contain complete answers, as
 //!   in chapter 10.
 //! - Known mistakes keep their names and explanations, but not their code, which is nearly right. Mistakes
@@ -16,13 +16,13 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
 use lessons::{promises, terminal_experiments};
+use regions::region;
+use repository::handout::{self, Handout};
+use repository::repo::{self, Lab, Repo};
+use repository::{exercises, generate};
 
-use super::file_tree::is_empty_folder;
-use super::releases;
-use crate::author::generate;
-use crate::handout::{self, Handout};
-use crate::repo::{self, Lab, Repo};
-use crate::{exercises, region};
+use crate::file_tree::is_empty_folder;
+use crate::releases;
 
 /// What a handout omits: the CI scripts, which build every known mistake, and the answers to earlier
 /// releases.
@@ -33,14 +33,14 @@ type Changes = BTreeMap<PathBuf, Option<String>>;
 
 /// Statistics for the summary.
 #[derive(Default)]
-pub(crate) struct Count {
-    pub(crate) files: usize,
-    pub(crate) sealed: usize,
-    pub(crate) removed: usize,
+pub struct Count {
+    pub files: usize,
+    pub sealed: usize,
+    pub removed: usize,
 }
 
 /// Writes a handout of the `tracked` files to `target`.
-pub(crate) fn make(repo: &Repo, tracked: &[PathBuf], target: &Path, handout: &Handout) -> Result<Count> {
+pub fn make(repo: &Repo, tracked: &[PathBuf], target: &Path, handout: &Handout) -> Result<Count> {
     ensure!(is_empty_folder(target), "{} is not empty; a handout needs an empty directory", target.display());
     let mut count = Count::default();
     let mut changes = Changes::new();
@@ -169,8 +169,9 @@ fn with_seals(lock: &str, labs: &[Lab]) -> String {
 
 #[cfg(test)]
 mod tests {
+    use repository::fixture::{add_spares, small_workbook};
+
     use super::*;
-    use crate::fixture::{add_spares, small_workbook};
 
     #[test]
     fn the_seal_dependency_is_sorted_into_the_lock_file() {

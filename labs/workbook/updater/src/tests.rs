@@ -9,12 +9,12 @@ use std::fs;
 use std::path::PathBuf;
 use std::process::Command;
 
+use repository::repo;
 use tempfile::TempDir;
 
-use super::file_tree::FileTree;
-use super::newest_release::why_no_remote;
 use super::*;
-use crate::repo;
+use crate::file_tree::FileTree;
+use crate::newest_release::why_no_remote;
 
 const STARTER: &str = "\
 //! Docs.
@@ -130,7 +130,7 @@ fn spare_files_and_helper_modules_stay_untouched() {
     let world = World::new();
     world.answer();
     let lab = world.path("mine").join(LAB);
-    let mut files = crate::fixture::add_spares(&lab, &STARTER.replace("todo!(\"lab 0.1: One\")", "2"));
+    let mut files = repository::fixture::add_spares(&lab, &STARTER.replace("todo!(\"lab 0.1: One\")", "2"));
     repo::write(&lab, &(repo::read(&lab).expect("the lab") + "\nmod helper;\n")).expect("a file");
     world.write("mine/labs/lab-0-wire/src/helper/mod.rs", "fn helper() {}\n");
     files.push(lab.with_file_name("helper/mod.rs"));
@@ -144,9 +144,9 @@ fn spare_files_and_helper_modules_stay_untouched() {
 
 #[test]
 fn a_new_workbook_gets_no_spare_files_from_the_enclosing_one() {
-    let (_folder, repo) = crate::fixture::small_workbook();
+    let (_folder, repo) = repository::fixture::small_workbook();
     let expected = embedded_release::around(&repo).expect("a release");
-    crate::fixture::add_spares(&repo.path(LAB), "an answer");
+    repository::fixture::add_spares(&repo.path(LAB), "an answer");
     assert_eq!(embedded_release::around(&repo).expect("a release"), expected);
 }
 
@@ -331,7 +331,7 @@ fn the_embedded_release_has_every_file_that_git_tracks() {
 fn a_release_omits_only_the_learners_own_progress() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     for path in ["progress.toml", "progress-backup/001/progress.toml", "tests/progress.toml"] {
-        crate::repo::write(&folder.path().join(path), "").expect("a file");
+        repository::repo::write(&folder.path().join(path), "").expect("a file");
     }
     let files = FileTree::of_folder(folder.path()).expect("a release").0;
     assert_eq!(Vec::from_iter(files.into_keys()), [PathBuf::from("tests/progress.toml")]);

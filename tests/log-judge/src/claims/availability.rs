@@ -1,7 +1,7 @@
 //! Claims about who is down, and about why no failover has followed.
 
+use log_reader::{LastRole, Node};
 use sim::HostId;
-use workbook::log::{LastRole, Node};
 
 use super::{Case, Verdict, ensure};
 use crate::truth::{Line, State, Step, View};

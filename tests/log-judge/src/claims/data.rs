@@ -1,7 +1,7 @@
 //! Claims about synchronisations, and about what they have discarded.
 
+use log_reader::{Cost, Emptiness, Gap, Node};
 use sim::HostId;
-use workbook::log::{Cost, Emptiness, Gap, Node};
 
 use super::{Case, Verdict, ensure};
 use crate::truth::{Answer, Line, Origin, Sync};

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use log_reader::{Cause, Conclusion, Finding, Node};
 use sim::HostId;
-use workbook::log::{Cause, Conclusion, Finding, Node};
 
 use super::{Case, Verdict, ensure};
 use crate::truth::{Failover, Line, Promotion, Step};

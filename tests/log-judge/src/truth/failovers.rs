@@ -1,7 +1,7 @@
 //! Who has replaced whom, from the changes in the nodes' states.
 
+use log_reader::Cause;
 use sim::{HostId, World};
-use workbook::log::Cause;
 
 use super::{State, Step, Truth, View};
 

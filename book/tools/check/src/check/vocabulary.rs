@@ -50,7 +50,7 @@ pub(super) fn check(workspace: &Workspace) -> Vec<Problem> {
         ("tests/lab-*/*.rs", strings),
         ("tests/score/src/*.rs", strings),
         ("labs/course/**/*.rs", strings),
-        ("labs/workbook/src/**/*.rs", strings),
+        ("labs/workbook/**/src/**/*.rs", strings),
     ] {
         let files = crate::files(root, pattern);
         if files.is_empty() {

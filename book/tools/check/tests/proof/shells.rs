@@ -150,7 +150,7 @@ fn commands() -> BTreeMap<String, PathBuf> {
     };
     pages.extend(matching("book/src/*.md"));
     let folders = [
-        "labs/workbook/src",
+        "labs/workbook/**/src",
         "labs/course",
         "tests/score/src",
         "book/tools/cli/src",

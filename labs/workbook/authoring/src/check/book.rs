@@ -2,22 +2,22 @@
 
 use anyhow::Result;
 use lessons::labs::Priority;
+use repository::exercises::Exercise;
+use repository::repo::{self, Lab, Repo};
 
-use super::check::Problems;
-use crate::exercises::{Exercise, section};
-use crate::repo::{self, Lab, Repo};
+use super::Problems;
 
 /// The time estimates of the exercises, from which each chapter's total is calculated.
 const TIMES: &str = "book/src/times.toml";
 
 /// The estimated minutes for each exercise.
-pub(super) fn minutes(repo: &Repo) -> Result<toml::Table> {
+pub(crate) fn minutes(repo: &Repo) -> Result<toml::Table> {
     let times: toml::Table = repo::read_toml(&repo.path(TIMES))?;
     Ok(times.get("exercises").and_then(|exercises| exercises.as_table()).cloned().unwrap_or_default())
 }
 
 /// Compares the book with an exercise's declaration. A design task has a section instead of a box.
-pub(super) fn check(
+pub(crate) fn check(
     repo: &Repo,
     lab: &Lab,
     exercise: &Exercise,
@@ -59,6 +59,8 @@ fn mismatch(text: &str, exercise: &Exercise, priority: Priority) -> Option<Strin
 
 #[cfg(test)]
 mod tests {
+    use repository::exercises::section;
+
     use super::*;
 
     #[test]

@@ -5,13 +5,14 @@ use std::collections::BTreeSet;
 
 use anyhow::Result;
 use lessons::hints::{self, Topic};
+use regions::region;
+use repository::exercises::{self, Exercise};
+use repository::repo::{self, Lab, Repo};
+use repository::source;
 
-use crate::author::check::Problems;
-use crate::exercises::{self, Exercise};
-use crate::repo::{self, Lab, Repo};
-use crate::{region, source};
+use super::Problems;
 
-pub(super) fn check(repo: &Repo, lab: &Lab, problems: &mut Problems) -> Result<()> {
+pub(crate) fn check(repo: &Repo, lab: &Lab, problems: &mut Problems) -> Result<()> {
     let topics = hints::load(&repo.path(&lab.solution))?;
     let exercises = exercises::load_all(repo, lab)?;
     let mut report = |id: &str, what: String| {

@@ -4,10 +4,10 @@
 //! of omitted lines, and the block may end before the output does. All other lines must match exactly.
 
 use anyhow::Result;
+use repository::repo::{self, Lab, Repo};
+use repository::{scoring, source};
 
-use crate::author::check::Problems;
-use crate::repo::{self, Lab, Repo};
-use crate::{scoring, source};
+use super::Problems;
 
 const OMISSION: &str = "…";
 
@@ -23,7 +23,7 @@ struct QuotedRun<'a> {
 }
 
 /// Repeats each run of this lab that the book shows. The lab must be untouched.
-pub(super) fn check(repo: &Repo, lab: &Lab, problems: &mut Problems) -> Result<()> {
+pub(crate) fn check(repo: &Repo, lab: &Lab, problems: &mut Problems) -> Result<()> {
     let package = lab.package();
     let pages = repo::sorted_entries(&repo.path("book/src"))?;
     for page in pages.iter().filter(|page| page.extension().is_some_and(|extension| extension == "md")) {

@@ -5,13 +5,13 @@
 
 use anyhow::Result;
 use regions::copy::{Choice, Source};
+use repository::exercises::Exercise;
+use repository::generate;
 
-use crate::author::generate;
-use crate::author::suite_runner::Runner;
-use crate::exercises::Exercise;
+use crate::suite_runner::Runner;
 
 /// For each region of an extra, a choice that leaves it unwritten.
-pub(super) fn choices(exercises: &[Exercise], sources: &[Source]) -> Vec<Choice> {
+pub(crate) fn choices(exercises: &[Exercise], sources: &[Source]) -> Vec<Choice> {
     let regions = sources.iter().flat_map(|source| &source.regions);
     let unwritten = regions.filter_map(|region| {
         let extra = exercises.iter().find(|exercise| exercise.id == region.id && !exercise.core)?;
@@ -22,7 +22,7 @@ pub(super) fn choices(exercises: &[Exercise], sources: &[Source]) -> Vec<Choice>
 }
 
 /// Runs the suite with the `unwritten` choices. Returns a description of each check, and whether it held.
-pub(super) fn check(
+pub(crate) fn check(
     runner: &Runner,
     exercises: &[Exercise],
     unwritten: &[Choice],

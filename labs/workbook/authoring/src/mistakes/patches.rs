@@ -14,19 +14,20 @@ use anyhow::{Context, Result, ensure};
 use formats::report::Report;
 use lessons::patches::{self, Patch};
 use lessons::programs::{self, COMMANDS, Program};
+use repository::generate::catalog;
+use repository::lab_copies::Purpose;
+use repository::repo::{self, Lab, Repo};
+use repository::{cargo, scoring, source};
 use serde_json::Value;
 
-use super::{catalog, mistakes};
-use crate::lab_copies::Purpose;
-use crate::repo::{self, Lab, Repo};
-use crate::{cargo, scoring, source};
+use crate::mistakes;
 
 /// Many mistakes show only as a timeout, so the long `SCORE_TIMEOUT_MS` of CI does not apply here.
 const TIMEOUT_MS: &str = "5000";
 
 /// Returns true if every patched program fails first at its stage, with the recorded fingerprint. A `sample`
 /// has only the first patch of each stage.
-pub(super) fn mistakes(repo: &Repo, lab: &Lab, record: bool, sample: bool) -> Result<bool> {
+pub(crate) fn mistakes(repo: &Repo, lab: &Lab, record: bool, sample: bool) -> Result<bool> {
     let build = Build::new(repo, lab, Purpose::Mistakes)?;
     let recorded = catalog::read(repo, lab)?;
     let mut found = BTreeMap::new();
@@ -68,15 +69,15 @@ pub(super) fn mistakes(repo: &Repo, lab: &Lab, record: bool, sample: bool) -> Re
 }
 
 /// The solution's suite and libraries, as cargo has built them.
-pub(super) struct Build {
+pub(crate) struct Build {
     suite: PathBuf,
     /// The compiler's options for the solution's dependencies.
     options: Vec<String>,
-    pub(super) folder: PathBuf,
+    pub(crate) folder: PathBuf,
 }
 
 impl Build {
-    pub(super) fn new(repo: &Repo, lab: &Lab, purpose: Purpose) -> Result<Build> {
+    pub(crate) fn new(repo: &Repo, lab: &Lab, purpose: Purpose) -> Result<Build> {
         let mut cargo = scoring::suite(repo, &lab.solution_package());
         cargo
             .args(["--quiet", "--no-run", "--message-format=json-render-diagnostics"])
@@ -99,7 +100,7 @@ impl Build {
     }
 
     /// The command that compiles a changed program in `folder`.
-    pub(super) fn rustc(&self, folder: &Path) -> Command {
+    pub(crate) fn rustc(&self, folder: &Path) -> Command {
         let mut rustc = Command::new(env::var_os("RUSTC").unwrap_or_else(|| "rustc".into()));
         rustc.args(["--edition=2024", "--cap-lints=allow", "-Cstrip=symbols"]);
         rustc.args(&self.options).current_dir(folder);
@@ -107,7 +108,7 @@ impl Build {
     }
 
     /// Scores the [binary] in `folder` with further environment variables. The verdict goes to `screen`.
-    pub(super) fn report(
+    pub(crate) fn report(
         &self,
         program: Program,
         folder: &Path,
@@ -172,7 +173,7 @@ impl Build {
 }
 
 /// Tells the suite in `folder` to run a binary there instead of the reference, and returns its file name.
-pub(super) fn binary(program: Program, folder: &Path) -> Result<String> {
+pub(crate) fn binary(program: Program, folder: &Path) -> Result<String> {
     let binary = format!("{}{EXE_SUFFIX}", program.name);
     repo::write(&folder.join(COMMANDS), &format!("{} = ['./{binary}']\n", program.name))?;
     Ok(binary)

@@ -2,12 +2,12 @@
 
 use anyhow::Result;
 use regions::copy::{self, Source};
+use repository::exercises::Exercise;
+use repository::lab_copies::Purpose;
 
 use super::designs_and_programs::Suite;
 use super::{Mutant, Session};
-use crate::author::suite_runner::{self, Runner};
-use crate::exercises::Exercise;
-use crate::lab_copies::Purpose;
+use crate::suite_runner::{self, Runner};
 
 /// The time limit of one call, which stops a mutant that loops.
 const TIMEOUT_MS: &str = "10000";

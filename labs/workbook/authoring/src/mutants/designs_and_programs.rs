@@ -3,19 +3,21 @@
 use std::fmt::Write;
 use std::num::NonZeroUsize;
 use std::path::Path;
-use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
+use std::sync::atomic::AtomicUsize;
+use std::sync::atomic::Ordering::Relaxed;
 use std::sync::mpsc;
 use std::thread;
 
 use anyhow::{Result, bail};
 use lessons::programs::Program;
 use regions::copy::Source;
+use regions::region;
+use repository::exercises::Exercise;
+use repository::lab_copies::Purpose;
+use repository::repo;
 
 use super::survivors::Survivors;
 use super::{Mutant, Session, design, functions, program};
-use crate::exercises::Exercise;
-use crate::lab_copies::Purpose;
-use crate::{region, repo};
 
 /// After this many mutants, a line shows the progress.
 const PROGRESS: usize = 25;

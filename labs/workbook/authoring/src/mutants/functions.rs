@@ -2,10 +2,10 @@
 //! switch between all of its mutants, as it does for the small exercises.
 
 use regions::copy::Source;
+use regions::region::Region;
 use regions::scanner;
 
 use super::statements::indent;
-use crate::region::Region;
 
 /// The same text, with the function bodies inside its regions as the new regions. In place of markers, they
 /// have the lines with the function's braces. Their label is the function's name: `new`, then `new#2`.
@@ -57,10 +57,11 @@ pub(super) fn with_markers(source: &Source) -> Source {
 pub(super) mod tests {
     use std::path::Path;
 
-    use super::*;
-    use crate::region;
+    use regions::region;
 
-    pub(in crate::author::mutants) fn split(code: &str) -> Source {
+    use super::*;
+
+    pub(in crate::mutants) fn split(code: &str) -> Source {
         let text = format!("fn given() {{\n    a\n}}\n// <exercise 5.9>\n{code}\n// </exercise>\n");
         let regions = region::parse(Path::new("task.rs"), &text).unwrap();
         super::split(Source { file: "task.rs".into(), text, regions })

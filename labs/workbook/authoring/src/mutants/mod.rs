@@ -3,7 +3,7 @@
 //! A mutant is a reference answer with one small change, which a learner could make too. Its exercise must
 //! fail, or else the mutant must be [listed](survivors) as a correct answer.
 //!
-//! Each mutant is an [alternative body](crate::author::suite_runner) of a function, so the [small_exercises]
+//! Each mutant is an [alternative body](crate::suite_runner) of a function, so the [small_exercises]
 //! exercises of a lab share one build, and a design or a program needs one as a [designs_and_programs].
 
 mod deletions;
@@ -25,18 +25,18 @@ use anyhow::{Context, Result, ensure};
 use clap::Args;
 use lessons::programs::Program;
 use regions::copy::{Choice, Source};
+use repository::exercises::{self, Exercise};
+use repository::lab_name::LabName;
+use repository::repo::{Lab, Repo};
 
 use self::swaps::Effects;
-use crate::author::suite_runner::{self, CompileError};
-use crate::exercises::{self, Exercise};
-use crate::lab_name::LabName;
-use crate::repo::{Lab, Repo};
+use crate::suite_runner::{self, CompileError};
 
 /// Which mutants to run.
 #[derive(Args)]
-pub(crate) struct Options {
+pub struct Options {
     /// Only this lab, or this exercise
-    pub(super) name: Option<LabName>,
+    pub(crate) name: Option<LabName>,
     /// Only the core exercises
     #[arg(long)]
     core: bool,

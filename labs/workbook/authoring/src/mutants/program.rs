@@ -5,12 +5,12 @@ use std::path::PathBuf;
 use anyhow::{Context, Result};
 use lessons::programs::Program;
 use regions::copy::{CHOSEN, Fallback, Generator, Source};
+use repository::lab_copies::Purpose;
 
 use super::designs_and_programs::Suite;
 use super::{Mutant, Session};
-use crate::author::patches::{self, Build};
-use crate::author::suite_runner;
-use crate::lab_copies::Purpose;
+use crate::mistakes::patches::{self, Build};
+use crate::suite_runner;
 
 pub(super) struct Stages {
     build: Build,

@@ -2,11 +2,10 @@
 
 use anyhow::{Context, Result, bail};
 use regions::copy::Source;
+use regions::region::Region;
+use repository::cargo::cargo;
+use repository::repo::{self, Lab, Repo};
 use serde::Deserialize;
-
-use crate::cargo::cargo;
-use crate::region::Region;
-use crate::repo::{self, Lab, Repo};
 
 /// One entry of `cargo mutants --list --json`.
 #[derive(Deserialize)]
@@ -76,8 +75,9 @@ fn mutated(text: &str, region: &Region, mutant: &Mutant) -> (String, String) {
 mod tests {
     use std::path::Path;
 
+    use regions::region;
+
     use super::*;
-    use crate::region;
 
     #[test]
     fn a_mutant_changes_only_its_region() {

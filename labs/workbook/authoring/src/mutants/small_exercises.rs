@@ -8,14 +8,14 @@ use anyhow::{Result, ensure};
 use formats::report::Score;
 use lessons::hints::{self, Topic};
 use regions::copy;
+use repository::exercises::Exercise;
+use repository::lab_copies::Purpose;
+use repository::repo;
 
 use super::survivors::Survivors;
 use super::{Mutant, Session, build};
-use crate::author::mistakes::cause;
-use crate::author::suite_runner;
-use crate::exercises::Exercise;
-use crate::lab_copies::Purpose;
-use crate::repo;
+use crate::mistakes::cause;
+use crate::suite_runner;
 
 /// How long to wait for a mutant that loops.
 const TIMEOUT_MS: &str = "5000";
@@ -63,7 +63,7 @@ fn run(
         let failure = report.open().next();
         lists.get_mut(&exercise.id).expect("each exercise has a list").record(name, failure.is_none())?;
         let Some(score) = failure else { continue };
-        let topic = crate::scoring::hint_topic(&topics, score);
+        let topic = repository::scoring::hint_topic(&topics, score);
         if let Some(what) = misleading(mutant, score, topic) {
             println!("  ✗ {what}: {name}");
             good = false;

@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Result, ensure};
+use repository::exercises::{self, Exercise};
+use repository::lab_copies::Purpose;
+use repository::repo::{self, Lab, Repo};
 use serde::Deserialize;
 
 use super::{Mutant, Options};
-use crate::exercises::{self, Exercise};
-use crate::lab_copies::Purpose;
-use crate::repo::{self, Lab, Repo};
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]

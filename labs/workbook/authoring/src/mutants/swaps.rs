@@ -79,7 +79,7 @@ pub(super) fn of_body(lines: &[&str], effects: &Effects<'_>) -> Vec<(String, Str
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::author::mutants::functions::tests::split;
+    use crate::mutants::functions::tests::split;
 
     fn swapped(body: &str) -> Vec<(String, String)> {
         let source = split(

@@ -6,15 +6,15 @@
 use anyhow::{Context, Result, anyhow, ensure};
 use clap::ValueEnum;
 use core_types::Frame;
+use node_control::client::{self, Reply};
+use node_control::lifecycle::sentinels::WATCHED;
+use node_control::process::{self, Signal};
+use node_control::topology::{self, Node, Plan};
+use node_control::wait::wait_until;
 
 use super::tcp_proxy::{Action, TcpProxy};
-use crate::nodes::client::{self, Reply};
-use crate::nodes::drill::program_testbed::sharding::{create_cluster, set_node_timeout};
-use crate::nodes::drill::program_testbed::{DrillError, Testbed, address, ask, execute, info};
-use crate::nodes::process::{self, Signal};
-use crate::nodes::sentinels::WATCHED;
-use crate::nodes::shape::{self, Node, Plan};
-use crate::nodes::wait::wait_until;
+use crate::program_testbed::sharding::{create_cluster, set_node_timeout};
+use crate::program_testbed::{DrillError, Testbed, address, ask, execute, info};
 
 /// The beginning of every key. Its slot is 105.
 pub(super) const TAG: &str = "{orders}";
@@ -45,11 +45,11 @@ impl Shape {
         }
     }
 
-    fn of_plan(self) -> shape::Shape {
+    fn of_plan(self) -> topology::Shape {
         match self {
-            Shape::Sentinel => shape::Shape::Sentinel,
-            Shape::Cluster => shape::Shape::Cluster,
-            Shape::Endpoint => shape::Shape::Pair,
+            Shape::Sentinel => topology::Shape::Sentinel,
+            Shape::Cluster => topology::Shape::Cluster,
+            Shape::Endpoint => topology::Shape::Pair,
         }
     }
 }

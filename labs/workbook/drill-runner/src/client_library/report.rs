@@ -8,10 +8,10 @@ use std::process::ExitStatus;
 use std::time::Duration;
 
 use colored::Colorize;
+use node_control::process::program_log_tail;
 
 use super::fault::{Behaviour, Fault};
 use super::ledger::Tally;
-use crate::nodes::log_tail::program_log_tail;
 
 /// How long after the servers the program must have recovered. A working client needs a few seconds, so the
 /// speed of the machine does not decide the verdict.
@@ -191,7 +191,7 @@ mod tests {
 
     #[test]
     fn every_link_leads_to_a_section_of_the_page() {
-        let page = include_str!("../../../../../../book/src/application.md");
+        let page = include_str!("../../../../../book/src/application.md");
         let remedies = Fault::value_variants().iter().map(|fault| fault.remedy());
         let anchors = remedies
             .chain([NO_RETRY, NO_LATE_WRITE, NO_FALSE_SUCCESS, NO_EXIT])

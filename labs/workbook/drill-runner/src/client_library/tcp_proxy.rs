@@ -5,15 +5,15 @@
 
 use std::io::{self, Read, Write};
 use std::net::{Ipv4Addr, Shutdown, TcpListener, TcpStream};
-use std::sync::atomic::{AtomicBool, AtomicU16, Ordering::SeqCst};
+use std::sync::atomic::Ordering::SeqCst;
+use std::sync::atomic::{AtomicBool, AtomicU16};
 use std::sync::{Arc, OnceLock};
 use std::thread::{self, JoinHandle};
 
 use anyhow::{Context, Result};
 use core_types::Frame;
+use node_control::client;
 use socket2::SockRef;
-
-use crate::nodes::client;
 
 /// The length of the accept queue, as in `TcpListener::bind`.
 const BACKLOG: i32 = 128;

@@ -5,6 +5,8 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
 use core_types::Frame;
+use node_control::client;
+use node_control::wait::{now, pause};
 use terminal::say;
 
 use super::deployment::{Deployment, Shape, TAG};
@@ -12,12 +14,10 @@ use super::fault::Fault;
 use super::ledger::{Ledger, Outcome};
 use super::report::{Failure, RECOVERY_LIMIT, Row, quote};
 use super::tcp_proxy::Action;
-use crate::nodes::client;
-use crate::nodes::drill::driver::SENTINEL_LIMIT;
-use crate::nodes::drill::is_interrupted;
-use crate::nodes::drill::program_testbed::sharding::Migration;
-use crate::nodes::drill::program_testbed::{Testbed, execute};
-use crate::nodes::wait::{now, pause};
+use crate::driver::SENTINEL_LIMIT;
+use crate::is_interrupted;
+use crate::program_testbed::sharding::Migration;
+use crate::program_testbed::{Testbed, execute};
 
 /// Longer than the 5 s and 10 s that many libraries use as their timeout.
 const MAX_STALL: Duration = Duration::from_secs(12);

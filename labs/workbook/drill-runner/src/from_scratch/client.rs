@@ -1,14 +1,14 @@
 //! The learner's client increments counters in a real cluster, while a slot migrates and masters fail.
 
 use anyhow::{Context, Result, bail, ensure};
+use node_control::process::Signal;
+use node_control::topology::{Node, Shape};
+use node_control::wait::{now, pause};
 
-use crate::nodes::drill::driver::LIMIT;
-use crate::nodes::drill::is_interrupted;
-use crate::nodes::drill::program_testbed::sharding::{Migration, create_cluster, set_node_timeout};
-use crate::nodes::drill::program_testbed::{Testbed, address, execute, info};
-use crate::nodes::process::Signal;
-use crate::nodes::shape::{Node, Shape};
-use crate::nodes::wait::{now, pause};
+use crate::driver::LIMIT;
+use crate::is_interrupted;
+use crate::program_testbed::sharding::{Migration, create_cluster, set_node_timeout};
+use crate::program_testbed::{Testbed, address, execute, info};
 
 /// A key on each of the three masters.
 const KEYS: [&str; 3] = ["{b}:visits", "{c}:visits", "{a}:visits"];

@@ -4,9 +4,9 @@
 
 use anyhow::{Result, ensure};
 use core_types::Frame;
+use node_control::topology::{Node, Shape};
 
-use crate::nodes::drill::program_testbed::{Testbed, address, ask, execute, info};
-use crate::nodes::shape::{Node, Shape};
+use crate::program_testbed::{Testbed, address, ask, execute, info};
 
 pub(super) fn play(testbed: &mut Testbed<'_>) -> Result<()> {
     testbed.step("start", "A master and its replica start. Your program follows that replica.");

@@ -6,11 +6,11 @@
 use std::fs;
 
 use anyhow::{Context, Result, ensure};
+use node_control::folders::log_path;
+use node_control::lifecycle::sentinels::WATCHED;
+use node_control::topology::{Node, Shape};
 
-use crate::nodes::drill::program_testbed::{Testbed, address, execute, info};
-use crate::nodes::folders::log_path;
-use crate::nodes::sentinels::WATCHED;
-use crate::nodes::shape::{Node, Shape};
+use crate::program_testbed::{Testbed, address, execute, info};
 
 /// The ID of the learner's sentinel, which is easy to find in the logs.
 const ID: &str = "1212121212121212121212121212121212121212";

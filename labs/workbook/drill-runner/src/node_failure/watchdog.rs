@@ -13,14 +13,15 @@ use std::sync::{Arc, Mutex, MutexGuard, Once, PoisonError};
 use std::time::Duration;
 use std::{fs, thread};
 
+use node_control::discovery::pid_files;
+use node_control::folders::log_path;
+use node_control::process::{self, Signal};
+use node_control::topology::Node;
+use node_control::wait::{now, pause, wait_until};
+use repository::repo::Repo;
+
 use super::{Cause, NodeFailure};
-use crate::nodes::drill::is_interrupted;
-use crate::nodes::folders::log_path;
-use crate::nodes::pid_files;
-use crate::nodes::process::{self, Signal};
-use crate::nodes::shape::Node;
-use crate::nodes::wait::{now, pause, wait_until};
-use crate::repo::Repo;
+use crate::is_interrupted;
 
 /// How long a node may be silent. An experiment freezes one for up to 9 s, and a busy machine adds more.
 const NODE_TIMEOUT: Duration = Duration::from_secs(25);
@@ -46,7 +47,7 @@ const MAX_OUTPUT: u64 = 1 << 20;
 static WATCHED: Mutex<Vec<Watched>> = Mutex::new(Vec::new());
 
 /// How a process shows that it is alive.
-pub(in crate::nodes::drill) enum Pulse {
+pub(crate) enum Pulse {
     /// It closes a connection to this port that the watchdog has half closed. No command is sent, so the
     /// probe does not depend on the learner's decoder.
     Port(u16),
@@ -57,13 +58,13 @@ pub(in crate::nodes::drill) enum Pulse {
 }
 
 /// Watches the processes of one stage or experiment, until it is dropped.
-pub(in crate::nodes::drill) struct Watchdog {
+pub(crate) struct Watchdog {
     group: u64,
 }
 
 impl Watchdog {
     /// Watches these nodes whenever they run, also while they start. Their old logs must have been deleted.
-    pub(in crate::nodes::drill) fn start(repo: &Repo, nodes: &[Node]) -> Watchdog {
+    pub(crate) fn start(repo: &Repo, nodes: &[Node]) -> Watchdog {
         static THREAD: Once = Once::new();
         static GROUPS: AtomicU64 = AtomicU64::new(0);
         THREAD.call_once(|| drop(thread::spawn(watch)));
@@ -77,13 +78,13 @@ impl Watchdog {
     }
 
     /// Also watches a child process that is not a node.
-    pub(in crate::nodes::drill) fn add(&self, name: &str, pid: u32, log: &Path, pulse: Pulse) {
+    pub(crate) fn add(&self, name: &str, pid: u32, log: &Path, pulse: Pulse) {
         let process = Some(Process { pid, ..Process::default() });
         watched().push(Watched { process, ..Watched::new(self.group, name, log, pulse) });
     }
 
     /// The failure that is known so far. A kill comes before a crash, because it may upset other processes.
-    pub(in crate::nodes::drill) fn failure(&self) -> Option<NodeFailure> {
+    pub(crate) fn failure(&self) -> Option<NodeFailure> {
         let mut logs = Vec::new();
         for one in watched().iter().filter(|one| one.group == self.group) {
             if let Some(cause) = one.killed_for.clone() {
@@ -96,7 +97,7 @@ impl Watchdog {
 
     /// Like [`Watchdog::failure`], but first waits until each node has answered or has turned out to hang.
     /// Otherwise a run could pass, or time out, although a node has just stopped answering.
-    pub(in crate::nodes::drill) fn diagnose(&self) -> Option<NodeFailure> {
+    pub(crate) fn diagnose(&self) -> Option<NodeFailure> {
         let is_own_node = |one: &Watched| one.group == self.group && one.pid_file.is_some();
         watched().iter_mut().filter(|one| is_own_node(one)).for_each(|one| one.is_questioned = true);
 

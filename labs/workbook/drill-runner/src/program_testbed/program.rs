@@ -7,8 +7,8 @@ use std::process::{Child, Command, ExitStatus, Stdio};
 use std::sync::mpsc::{self, Receiver};
 use std::thread;
 
-use crate::nodes::process;
-use crate::nodes::wait::PAUSE;
+use node_control::process;
+use node_control::wait::PAUSE;
 
 /// How to start a program.
 pub(crate) struct Executable {

@@ -6,8 +6,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
 use client::{Connection, Reply, read_frame};
-
-use crate::nodes::shape::Node;
+use node_control::topology::Node;
 
 /// This is long, because a command such as `INCR` cannot be sent again.
 const TIMEOUT: Duration = Duration::from_secs(10);

@@ -1,9 +1,9 @@
 //! Creates a cluster and migrates slots with plain commands, so a drill needs no `redis-cli` or `ha-cli`.
 
 use anyhow::Result;
+use node_control::topology::Node;
 
 use super::{Testbed, execute};
-use crate::nodes::shape::Node;
 
 /// The slots of node-0, node-1 and node-2.
 const SLOTS: [&str; 3] = ["0 5460", "5461 10922", "10923 16383"];

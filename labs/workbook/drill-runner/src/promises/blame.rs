@@ -4,9 +4,10 @@
 //! whose given code was changed, even by renaming a parameter, cannot switch bodies, and so runs all its
 //! answers.
 
+use node_control::topology::Shape;
+use repository::exercises::{self, Exercise};
+
 use super::Trial;
-use crate::exercises::{self, Exercise};
-use crate::nodes::shape::Shape;
 
 /// The exercises to blame, of which there is at least one. One that passes its test is among them only if
 /// none of the `failing` ones ran in the same nodes.

@@ -7,10 +7,10 @@ use std::time::{Duration, Instant};
 use ::client::Connection;
 use anyhow::Result;
 use lessons::terminal_experiments::Step;
+use node_control::client;
+use node_control::wait::{now, wait_until};
 
-use crate::nodes::client;
-use crate::nodes::drill::is_interrupted;
-use crate::nodes::wait::{now, wait_until};
+use crate::is_interrupted;
 
 /// The timeout of one reply. It is long, because a command such as `INCR` cannot be sent again.
 const TIMEOUT: Duration = Duration::from_secs(10);

@@ -1,14 +1,14 @@
 //! The part of a drill's report about the promises.
 
 use colored::Colorize;
+use node_control::topology::without::plain;
+use node_control::topology::{Plan, Shape};
+use node_control::{logs, shell};
+use repository::exercises::Exercise;
+use repository::repo::Repo;
 
 use super::run::Finding;
 use super::{Target, Trial, Untested, blame};
-use crate::exercises::Exercise;
-use crate::nodes::shape::{Plan, Shape};
-use crate::nodes::without::plain;
-use crate::nodes::{log, shell};
-use crate::repo::Repo;
 
 /// The exercise whose suggestion is preferred, because its mistake ends in a split brain.
 const BEST_TO_BREAK: &str = "5.2";
@@ -78,12 +78,7 @@ fn spoiler<'a>(trial: &Trial, all: &'a [Target]) -> Option<&'a Target> {
 
 /// A line for each promise that was tried, and the story of each broken one. Failures come last, so that they
 /// stay on the screen, and the very last has a timeline. `failing` has the exercises that fail their tests.
-pub(in crate::nodes::drill) fn render(
-    repo: &Repo,
-    targets: &[Target],
-    written: &[&Exercise],
-    failing: &[&str],
-) -> String {
+pub(crate) fn render(repo: &Repo, targets: &[Target], written: &[&Exercise], failing: &[&str]) -> String {
     let featured = featured(targets, failing);
     let is_direct =
         |index: usize| !targets[index].trials.iter().any(|trial| blame::is_elsewhere(trial, failing));
@@ -166,7 +161,7 @@ fn timeline(repo: &Repo, trial: &Trial, story: &[String]) -> Option<(String, Str
         if shape == Shape::Sentinel { Plan { shape, ..Plan::default() }.nodes() } else { Vec::new() };
     bystanders.retain(|node| node.replica_of.is_some() && !is_in_story(&node.name));
 
-    let rows = log::timeline(repo, &trial.folder, &bystanders, TIMELINE_ROWS)?;
+    let rows = logs::timeline(repo, &trial.folder, &bystanders, TIMELINE_ROWS)?;
     // The note on omitted rows says to add an option that `drill` lacks. The command below takes its place.
     let rows = Vec::from_iter(rows.lines().filter(|row| !row.contains(ALL_ROWS))).join("\n");
     let command = format!("cargo workbook cluster log {ALL_ROWS} {}", shell::path(repo, &trial.folder));
@@ -193,7 +188,7 @@ fn item(mark: &str, text: &str) -> String {
 }
 
 /// The numbers of the promises with each verdict, such as "5 promises kept, 1 not tested".
-pub(in crate::nodes::drill) fn tally(targets: &[Target]) -> String {
+pub(crate) fn tally(targets: &[Target]) -> String {
     let count = |is_counted: fn(&Verdict<'_>) -> bool| {
         targets.iter().filter(|target| is_counted(&verdict(target, targets))).count()
     };
@@ -215,7 +210,7 @@ fn promises(count: usize) -> String {
 
 /// Suggests a change of one line that breaks a kept promise. It names neither the promise nor the damage,
 /// because the reader is to predict them.
-pub(in crate::nodes::drill) fn suggestion(targets: &[Target], exercises: &[&Exercise]) -> String {
+pub(crate) fn suggestion(targets: &[Target], exercises: &[&Exercise]) -> String {
     let kept = targets.iter().filter(|target| matches!(verdict(target, targets), Verdict::Kept(_)));
     let candidates = kept.filter(|target| has_own_exercise(target)).filter_map(|target| {
         let exercise =
@@ -226,7 +221,7 @@ pub(in crate::nodes::drill) fn suggestion(targets: &[Target], exercises: &[&Exer
     let best = candidates.min_by_key(|(exercise, _)| (exercise.id != BEST_TO_BREAK, !exercise.core));
     let Some((Exercise { id, .. }, change)) = best else { return String::new() };
 
-    let lab = crate::exercises::number(id).0;
+    let lab = repository::exercises::number(id).0;
     let steps = [
         item("1.", &format!("Save your answer: cargo workbook checkpoint {id}")),
         item("2.", &format!("In exercise {id}, {change}.")),

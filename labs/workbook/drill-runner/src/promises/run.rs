@@ -5,14 +5,14 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, anyhow};
 use lessons::terminal_experiments::{self, Action, Condition, Step, TerminalExperiment};
+use node_control::client;
+use node_control::wait::{now, wait_until};
 
 use super::output::{self, RawConnection, pause_until};
 use super::testbed::{Setup, Testbed};
-use crate::nodes::client;
-use crate::nodes::drill::driver::MIN_POLLS;
-use crate::nodes::drill::node_failure::NodeFailure;
-use crate::nodes::drill::{health, is_interrupted};
-use crate::nodes::wait::{now, wait_until};
+use crate::driver::MIN_POLLS;
+use crate::node_failure::NodeFailure;
+use crate::{health, is_interrupted};
 
 /// The timeout of a wait. Correct nodes need at most half of it.
 const LIMIT: Duration = Duration::from_secs(20);

@@ -5,18 +5,20 @@ use std::fs;
 use std::process::{Child, Stdio};
 
 use anyhow::{Context, Result, ensure};
+use node_control::discovery::pid_files;
+use node_control::folders::log_path;
+use node_control::lifecycle::{self, cluster_members, command, storage, wait_until_ready};
+use node_control::logs::action_log;
+use node_control::partition;
+use node_control::process::{self, EXIT_WITH_PARENT, Signal};
+use node_control::programs::Programs;
+use node_control::status::exercise_calls::{self, Credit};
+use node_control::topology::{Node, Plan};
 use regions::copy::CHOSEN;
+use repository::repo::Repo;
 
-use crate::nodes::drill::client::create_cluster;
-use crate::nodes::drill::node_failure::{NodeFailure, Watchdog};
-use crate::nodes::exercise_calls::{self, Credit};
-use crate::nodes::folders::log_path;
-use crate::nodes::lifecycle::{self, command, wait_until_ready};
-use crate::nodes::process::{self, EXIT_WITH_PARENT, Signal};
-use crate::nodes::programs::Programs;
-use crate::nodes::shape::{Node, Plan};
-use crate::nodes::{action_log, cluster_members, partition, pid_files, storage};
-use crate::repo::Repo;
+use crate::client::create_cluster;
+use crate::node_failure::{NodeFailure, Watchdog};
 
 /// What an experiment's nodes are started with.
 pub(super) struct Setup<'a> {

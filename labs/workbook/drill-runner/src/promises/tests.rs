@@ -125,11 +125,11 @@ fn targets_and_programs() -> (Repo, tempfile::TempDir, Vec<Target>, Programs) {
     let mut reservation = Ports::with_bus_ports(PORTS);
     let port = reservation.take_consecutive(2).unwrap().to_string();
     for arguments in [&["up", "--without", "one direction", "--port", &port][..], &["down"]] {
-        let mut command = crate::cargo::cargo();
+        let mut command = repository::cargo::cargo();
         command
             .args(["workbook", "cluster"])
             .args(arguments)
-            .env(crate::nodes::folders::TEST_FOLDER, folder.path());
+            .env(node_control::folders::TEST_FOLDER, folder.path());
         assert!(command.output().unwrap().status.success(), "{arguments:?}");
     }
     let programs = Programs::last_mine(&repo);

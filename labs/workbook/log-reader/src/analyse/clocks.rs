@@ -8,9 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::sources::JITTER;
 use super::steps::{LogId, Step};
-use crate::log::read::{
-    Address, Cause, Cluster, Event, HOUR, Id, Master, Monitored, Replica, Role, Sentinel,
-};
+use crate::read::{Address, Cause, Cluster, Event, HOUR, Id, Master, Monitored, Replica, Role, Sentinel};
 
 /// News takes up to two seconds to spread among sentinels, so a smaller difference is not corrected.
 const MIN_SKEW: i64 = 2500;

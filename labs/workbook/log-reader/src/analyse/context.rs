@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use super::steps::{Context, LastRole, Life, MOMENT, RoleChange, Step, StepId};
-use crate::log::read::{Address, Cause, Cluster, Event, Id, Master, Peer, Replica, Role, Sentinel, Server};
+use crate::read::{Address, Cause, Cluster, Event, Id, Master, Peer, Replica, Role, Sentinel, Server};
 
 /// A command's own line follows the lines about its effects within this many lines.
 const LOOKAHEAD: usize = 20;

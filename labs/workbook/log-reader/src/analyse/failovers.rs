@@ -10,7 +10,7 @@ use super::clocks::MAX_ZONES;
 use super::identity::{Identities, Node};
 use super::index::around;
 use super::steps::{LogId, RoleChange, Step, StepId};
-use crate::log::read::{Address, Cause, Cluster, Event, Monitored, Sentinel};
+use crate::read::{Address, Cause, Cluster, Event, Monitored, Sentinel};
 
 /// Nodes that are not cut off report a promotion within this many milliseconds of each other.
 const PROMPT: i64 = 60_000;

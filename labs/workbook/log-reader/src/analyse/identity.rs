@@ -12,12 +12,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::Arc;
 
+use self::addresses::{Addresses, Owner};
+pub(crate) use self::exchanges::SAME_REQUEST;
+pub(crate) use self::lines::Lines;
 use super::steps::{Log, LogId, Step};
-use crate::log::read::{Address, Id, Peer};
-use addresses::{Addresses, Owner};
-
-pub(crate) use exchanges::SAME_REQUEST;
-pub(crate) use lines::Lines;
+use crate::read::{Address, Id, Peer};
 
 /// A server or a sentinel, by the best name that the logs have for it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]

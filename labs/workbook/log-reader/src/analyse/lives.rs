@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::mem::{Discriminant, discriminant};
 
 use super::steps::{Life, LifeId, LogId, MOMENT, Step, StepId};
-use crate::log::read::{Event, Role, Server};
+use crate::read::{Event, Role, Server};
 
 /// The latest process of a log.
 struct Current {

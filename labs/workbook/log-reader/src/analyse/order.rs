@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::steps::Step;
-use crate::log::read::{Action, Cluster, Event, Master, Replica, Role, Sentinel, Server};
+use crate::read::{Action, Cluster, Event, Master, Replica, Role, Sentinel, Server};
 
 /// While nodes start or stop together, links fail for this many milliseconds without any fault.
 pub(crate) const TOGETHER: i64 = 5000;

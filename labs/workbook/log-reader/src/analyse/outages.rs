@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use super::identity::{Identities, Node};
 use super::index::index_type;
 use super::steps::{LifeId, LogId, RoleChange, Step, StepId};
-use crate::log::read::{Cluster, Event, Monitored, Role, Sentinel};
+use crate::read::{Cluster, Event, Monitored, Role, Sentinel};
 
 /// The node that an outage is about.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]

@@ -1,7 +1,7 @@
 //! One `PSYNC`, as the replica and as the master log it.
 
 use super::steps::StepId;
-use crate::log::read::{Address, Answer, ReplId};
+use crate::read::{Address, Answer, ReplId};
 
 /// A request as the replica logs it.
 #[derive(Clone, Default)]

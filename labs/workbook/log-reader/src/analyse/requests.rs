@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::psync::{Past, Request};
 use super::steps::{LastRole, Life, LogId, Step, StepId};
-use crate::log::read::{Event, Master, Replica};
+use crate::read::{Event, Master, Replica};
 
 /// Follows one process.
 struct Collector<'a> {

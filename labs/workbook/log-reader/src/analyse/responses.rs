@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::index::index_type;
 use super::psync::{Origin, Request, Response};
 use super::steps::{Life, Step, StepId};
-use crate::log::read::{Address, Answer, Event, Master, ReplId, Replica, Server};
+use crate::read::{Address, Answer, Event, Master, ReplId, Replica, Server};
 
 index_type!(ResponseId for Response);
 

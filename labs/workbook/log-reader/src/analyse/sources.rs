@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use super::steps::{Log, LogId, Step};
-use crate::log::read::{Entry, Event, File, Process, Role, Sentinel, Server, file_stem, wall_times};
+use crate::read::{Entry, Event, File, Process, Role, Sentinel, Server, file_stem, wall_times};
 
 /// A process's threads can write their lines this many milliseconds out of order.
 pub(crate) const JITTER: i64 = 2000;

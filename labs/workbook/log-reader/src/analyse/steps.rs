@@ -1,7 +1,7 @@
 //! A line on the merged timeline, with the process and the log that it belongs to.
 
 use super::index::index_type;
-use crate::log::read::{Cause, Entry, Event, Peer, Process};
+use crate::read::{Cause, Entry, Event, Peer, Process};
 
 /// A node's periodic tasks run at least once in this many milliseconds.
 pub(crate) const MOMENT: i64 = 1500;

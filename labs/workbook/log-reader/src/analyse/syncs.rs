@@ -6,7 +6,7 @@ use super::identity::{Identities, Node, SAME_REQUEST};
 use super::index::around;
 use super::psync::{Request, Response};
 use super::steps::{Step, StepId};
-use crate::log::read::Answer;
+use crate::read::Answer;
 
 /// How many responses on each side of a request's time are compared with it. It keeps the work linear.
 const MAX_RESPONSES: usize = 16;

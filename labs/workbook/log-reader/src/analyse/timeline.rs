@@ -10,7 +10,7 @@ use super::outages::{self, Outage};
 use super::steps::{Life, Log, LogId, Step, StepId};
 use super::syncs::{self, Sync};
 use super::{context, lives, order, requests, responses, sources};
-use crate::log::read::{Counts, Event, Reader, Timestamp, YOU};
+use crate::read::{Counts, Event, Reader, Timestamp, YOU};
 
 /// The merged logs.
 pub(crate) struct Timeline {

@@ -4,10 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::finding::Finding;
 use super::scope::{MAX_RELATED, MAX_STEPS, Scope};
-use crate::log::analyse::{
-    End, Failover, LastRole, LogId, Node, Outage, Step, StepId, Subject, Timeline, around,
-};
-use crate::log::read::{Cluster, Event, Stall};
+use crate::analyse::{End, Failover, LastRole, LogId, Node, Outage, Step, StepId, Subject, Timeline, around};
+use crate::read::{Cluster, Event, Stall};
 
 /// How many different reasons are given for one master.
 const MAX_OBSTACLES: usize = 3;

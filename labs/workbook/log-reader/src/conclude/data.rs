@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use super::finding::{Cost, Emptiness, Finding, Gap};
 use super::scope::{MAX_RELATED, Scope, within};
-use crate::log::analyse::{Failover, Node, Origin, Sync, Timeline, around};
-use crate::log::read::Answer;
+use crate::analyse::{Failover, Node, Origin, Sync, Timeline, around};
+use crate::read::Answer;
 
 /// An RDB file without keys has up to about this many bytes of metadata.
 const EMPTY_RDB_BYTES: u64 = 200;

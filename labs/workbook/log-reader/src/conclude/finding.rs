@@ -2,15 +2,15 @@
 //!
 //! A log shows what its node has seen, up to its last line. So a finding about the end names its observers.
 
-use crate::log::analyse::{LastRole, Node, StepId};
-use crate::log::read::Cause;
+use crate::analyse::{LastRole, Node, StepId};
+use crate::read::Cause;
 
 /// A finding with its evidence.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Conclusion {
     /// What is concluded.
     pub finding: Finding,
-    /// The lines that support it, for [`Account::line`](crate::log::Account::line). There is at least one.
+    /// The lines that support it, for [`Account::line`](crate::Account::line). There is at least one.
     pub lines: Vec<StepId>,
 }
 

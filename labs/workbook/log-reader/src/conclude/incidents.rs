@@ -7,8 +7,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use crate::log::analyse::{Node, RoleChange, Step, StepId, Subject, TOGETHER, Timeline};
-use crate::log::read::{Action, Answer, Cluster, Event, Master, Replica, Sentinel, Server};
+use crate::analyse::{Node, RoleChange, Step, StepId, Subject, TOGETHER, Timeline};
+use crate::read::{Action, Answer, Cluster, Event, Master, Replica, Sentinel, Server};
 
 /// A failure after this many milliseconds of silence is a new incident.
 const QUIET: i64 = 60_000;

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::finding::Finding;
 use super::scope::{MAX_RELATED, Scope, within};
-use crate::log::analyse::{LogId, Node, Step, StepId, Sync};
-use crate::log::read::{Answer, Event, HOUR, LinkFailure, Replica};
+use crate::analyse::{LogId, Node, Step, StepId, Sync};
+use crate::read::{Answer, Event, HOUR, LinkFailure, Replica};
 
 /// Fewer full syncs are no loop.
 const MIN_SERIES: usize = 3;

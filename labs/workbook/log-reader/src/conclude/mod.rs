@@ -13,10 +13,9 @@ mod scope;
 
 use std::ops::Range;
 
-pub use finding::{Conclusion, Cost, Emptiness, Finding, Gap};
-use scope::{Index, Scope};
-
-use crate::log::analyse::{StepId, Timeline};
+pub use self::finding::{Conclusion, Cost, Emptiness, Finding, Gap};
+use self::scope::{Index, Scope};
+use crate::analyse::{StepId, Timeline};
 
 /// A failure and all that follows from it.
 pub(crate) struct Incident {

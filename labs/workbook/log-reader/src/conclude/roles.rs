@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::finding::Finding;
 use super::scope::{MAX_STEPS, Scope, within};
-use crate::log::analyse::{Failover, RoleChange, Step, StepId, around};
-use crate::log::read::{Cause, Cluster, Event, Replica, Role};
+use crate::analyse::{Failover, RoleChange, Step, StepId, around};
+use crate::read::{Cause, Cluster, Event, Replica, Role};
 
 impl Scope<'_> {
     pub(crate) fn promotions(&mut self) {

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use super::finding::{Conclusion, Finding};
-use crate::log::analyse::{Failover, LifeId, LogId, Node, Outage, RoleChange, Step, StepId, Sync, Timeline};
-use crate::log::read::{Cluster, Event, Replica, Role, Server};
+use crate::analyse::{Failover, LifeId, LogId, Node, Outage, RoleChange, Step, StepId, Sync, Timeline};
+use crate::read::{Cluster, Event, Replica, Role, Server};
 
 /// How many other failovers or syncs are searched for one conclusion, and how many steps. These limits keep
 /// the work linear.

@@ -16,16 +16,16 @@ mod routine;
 pub(crate) mod symptoms;
 mod timestamp;
 
-pub(crate) use entry::{Counts, Entry, File, Process};
-pub use event::Cause;
-pub(crate) use event::{
+pub(crate) use self::entry::{Counts, Entry, File, Process};
+pub use self::event::Cause;
+pub(crate) use self::event::{
     Abort, Action, Answer, Cluster, Event, LinkFailure, Master, Monitored, ReplId, Replica, Sentinel, Server,
     Stall,
 };
-pub(crate) use line::Role;
-pub(crate) use line_prefixes::file_stem;
-pub(crate) use peer::Peer;
-pub use peer::{Address, Id};
-pub use reader::{Reader, YOU};
-pub use timestamp::{FORMAT, now};
-pub(crate) use timestamp::{HOUR, Timestamp, date, duration, wall_times};
+pub(crate) use self::line::Role;
+pub(crate) use self::line_prefixes::file_stem;
+pub(crate) use self::peer::Peer;
+pub use self::peer::{Address, Id};
+pub use self::reader::{Reader, YOU};
+pub use self::timestamp::{FORMAT, now};
+pub(crate) use self::timestamp::{HOUR, Timestamp, date, duration, wall_times};

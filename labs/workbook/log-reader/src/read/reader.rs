@@ -20,7 +20,7 @@ const MAX_BYTES: usize = 8 << 20;
 /// The name of the log with the reader's own actions. Its messages begin with `You: `.
 pub const YOU: &str = "you";
 
-/// Collects the lines of several logs for an [`Account`](crate::log::Account).
+/// Collects the lines of several logs for an [`Account`](crate::Account).
 #[derive(Debug, Default)]
 pub struct Reader {
     pub(crate) files: Vec<File>,

@@ -1,7 +1,7 @@
 //! Lines that invite a conclusion which they do not support, and ordinary forms of input.
 
 use super::{PARTITION, account, log, read, shifted};
-use crate::log::Layout;
+use crate::Layout;
 
 #[track_caller]
 pub(super) fn assert_has(text: &str, wanted: &[&str], unwanted: &[&str]) {

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use super::claims::assert_has;
 use super::read;
-use crate::log::Layout;
+use crate::Layout;
 
 fn files(path: PathBuf) -> Vec<PathBuf> {
     match fs::read_dir(&path) {
@@ -16,7 +16,7 @@ fn files(path: PathBuf) -> Vec<PathBuf> {
 
 /// The default account of a folder in `recorded/`.
 fn account(name: &str) -> String {
-    let mut paths = files(Path::new(env!("CARGO_MANIFEST_DIR")).join("src/log/recorded").join(name));
+    let mut paths = files(Path::new(env!("CARGO_MANIFEST_DIR")).join("src/recorded").join(name));
     paths.sort();
     let logs: Vec<_> = paths.iter().map(|path| (path.to_str().unwrap(), fs::read(path).unwrap())).collect();
     read(&logs).report(Layout::default())

@@ -2,7 +2,7 @@
 
 use super::claims::assert_has;
 use super::{account, log, read};
-use crate::log::Layout;
+use crate::Layout;
 
 const DOWN: &str = "+sdown master shop 10.0.0.1 6379";
 const PROMOTED: &str = "+promoted-slave slave 10.0.0.2:6379 10.0.0.2 6379 @ shop 10.0.0.1 6379";

@@ -11,9 +11,9 @@ mod table;
 mod text;
 mod titles;
 
-pub use report::Layout;
-pub(crate) use report::{original_lines, report};
-pub(crate) use rows::changes;
-pub use rows::{Change, Seen};
+pub use self::report::Layout;
+pub(crate) use self::report::{original_lines, report};
+pub(crate) use self::rows::changes;
+pub use self::rows::{Change, Seen};
 #[cfg(test)]
-pub(crate) use titles::ENTRIES;
+pub(crate) use self::titles::ENTRIES;

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::text::{master_name, replica_name};
-use crate::log::analyse::{LogId, MOMENT, Node, RoleChange, Step, StepId, Sync, Timeline};
-use crate::log::read::{
+use crate::analyse::{LogId, MOMENT, Node, RoleChange, Step, StepId, Sync, Timeline};
+use crate::read::{
     Abort, Action, Address, Answer, Cause, Cluster, Event, LinkFailure, Master, Monitored, Peer, Replica,
     Role, Sentinel, Server, Stall, duration,
 };

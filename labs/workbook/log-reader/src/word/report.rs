@@ -8,9 +8,9 @@ use colored::Colorize;
 use super::phrases::{self, Phrases};
 use super::text::{by_count, listed};
 use super::{rows, sentences, table, titles};
-use crate::log::analyse::{Step, StepId, Timeline};
-use crate::log::conclude::{Conclusion, Finding, Incident};
-use crate::log::read::{Event, Sentinel, date, duration};
+use crate::analyse::{Step, StepId, Timeline};
+use crate::conclude::{Conclusion, Finding, Incident};
+use crate::read::{Event, Sentinel, date, duration};
 
 /// The size for which a report in a pipe is made.
 const COLUMNS: usize = 80;

@@ -5,8 +5,8 @@ use std::ops::Range;
 
 use super::phrases::{self, Phrase};
 use super::text::replica_name;
-use crate::log::analyse::{Node, Step, Timeline};
-use crate::log::read::{Cluster, Event, Replica, Sentinel, Server, duration};
+use crate::analyse::{Node, Step, Timeline};
+use crate::read::{Cluster, Event, Replica, Sentinel, Server, duration};
 
 /// Nodes agree if they log the same within this many milliseconds.
 const AGREEMENT: i64 = 1500;
@@ -140,7 +140,7 @@ pub(crate) fn fold(rows: Vec<Row<'_>>) -> Vec<Row<'_>> {
 /// A row for a display that follows the logs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Change {
-    /// On the clock of [`now`](crate::log::now).
+    /// On the clock of [`now`](crate::now).
     pub time: i64,
     /// Such as `node-0, 1: vote for node-3 in epoch 7`.
     pub text: String,

@@ -5,9 +5,9 @@
 
 use super::text::{by_count, listed, master_name, replica_name};
 use super::{phrases, titles};
-use crate::log::analyse::{LastRole, Node, Timeline};
-use crate::log::conclude::{Conclusion, Cost, Emptiness, Finding, Gap};
-use crate::log::read::duration;
+use crate::analyse::{LastRole, Node, Timeline};
+use crate::conclude::{Conclusion, Cost, Emptiness, Finding, Gap};
+use crate::read::duration;
 
 /// The length of a `PING` in the replication stream.
 const PING_BYTES: u64 = 14;

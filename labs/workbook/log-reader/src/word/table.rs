@@ -6,8 +6,8 @@ use colored::Colorize;
 
 use super::rows::Row;
 use super::text::by_count;
-use crate::log::analyse::{Step, Timeline};
-use crate::log::read::{Cluster, Event, Master, Replica, Sentinel, Server, date};
+use crate::analyse::{Step, Timeline};
+use crate::read::{Cluster, Event, Master, Replica, Sentinel, Server, date};
 
 /// The essential rows of other people's logs may take this many lines, even if the screen has less room.
 const MAX_ESSENTIAL: usize = 30;

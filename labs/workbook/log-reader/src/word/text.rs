@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt::Display;
 
-use crate::log::analyse::Node;
+use crate::analyse::Node;
 
 /// How many names or reasons one sentence lists.
 const MAX_LISTED: usize = 4;

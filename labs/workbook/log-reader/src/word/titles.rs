@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::text::{listed, master_name, replica_name};
-use crate::log::analyse::{LastRole, Node, Step, StepId, Timeline};
-use crate::log::conclude::{Conclusion, Emptiness, Finding, Gap, Incident};
-use crate::log::read::{Cause, Event, Replica, Sentinel, symptoms};
+use crate::analyse::{LastRole, Node, Step, StepId, Timeline};
+use crate::conclude::{Conclusion, Emptiness, Finding, Gap, Incident};
+use crate::read::{Cause, Event, Replica, Sentinel, symptoms};
 
 /// The entries of Troubleshooting for outcomes that no single line reports.
 const EMPTY_MASTER: &str = "empty-master";

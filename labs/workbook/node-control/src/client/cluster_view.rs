@@ -3,24 +3,24 @@
 use ::client::cluster_nodes::{self, NodeLine};
 use anyhow::{Context, Result};
 
-use super::client;
+use crate::client;
 
 pub(crate) const SLOTS: u16 = 16384;
 
 /// What one member reports about itself and the others.
 #[derive(Debug)]
-pub(crate) struct View {
-    pub(crate) serves: bool,
+pub struct View {
+    pub serves: bool,
     pub(crate) current_epoch: u64,
     /// The member's `INFO replication` reply.
     pub(crate) replication: String,
     pub(crate) keys: u64,
-    pub(crate) rows: Vec<NodeLine>,
+    pub rows: Vec<NodeLine>,
 }
 
 impl View {
     /// Queries the member on this port. `None` if it does not answer or is not in cluster mode.
-    pub(crate) fn of(port: u16) -> Option<View> {
+    pub fn of(port: u16) -> Option<View> {
         View::ask(port).ok()
     }
 

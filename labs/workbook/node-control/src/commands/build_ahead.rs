@@ -19,12 +19,12 @@ use std::{env, fs, iter, thread};
 
 use anyhow::{Context, Result};
 use processes::Process;
+use repository::repo::Repo;
+use repository::{cargo, evening_route, exercises};
 use rustix::process::{Pid, Signal, getpid, kill_process_group, nice, test_kill_process_group};
 
 use super::prepare;
-use super::wait::{send_at_end_of_input, wait_until};
-use crate::repo::Repo;
-use crate::{cargo, evening_route, exercises};
+use crate::wait::{send_at_end_of_input, wait_until};
 
 /// The default of `nice`. At the lowest priority, a killed cargo would need longer to exit and free its lock.
 const NICENESS: i32 = 10;
@@ -43,7 +43,7 @@ const IDLE_ARGUMENTS: [&str; 6] = ["start", "tend", "--ahead", "watch", "--watch
 const MARKER: &str = ".build-ahead";
 
 /// The builder, as `start` sees it. It is killed when this value is dropped.
-pub(super) struct BuildAhead {
+pub(crate) struct BuildAhead {
     command: Command,
     /// `None` once the build is done.
     builder: Option<Child>,
@@ -52,7 +52,7 @@ pub(super) struct BuildAhead {
 impl BuildAhead {
     /// Starts the builder, if the set-up is an ordinary one. Otherwise each command builds what it needs, as
     /// it does without `start`.
-    pub(super) fn start(repo: &Repo) -> Option<BuildAhead> {
+    pub(crate) fn start(repo: &Repo) -> Option<BuildAhead> {
         let folders = cargo::cargo_folders(repo).filter(|folders| setup::is_ordinary(&repo.root, folders))?;
         fs::create_dir_all(folders.tests())
             .and_then(|()| fs::write(folders.tests().join(MARKER), ""))
@@ -66,7 +66,7 @@ impl BuildAhead {
     }
 
     /// Starts the builder again if it has given way to another command.
-    pub(super) fn resume(&mut self) {
+    pub(crate) fn resume(&mut self) {
         let Some(Ok(Some(status))) = self.builder.as_mut().map(Child::try_wait) else { return };
         let has_given_way = status.signal() == Some(Signal::KILL.as_raw());
         self.builder = if has_given_way { self.command.spawn().ok() } else { None };
@@ -85,7 +85,7 @@ impl Drop for BuildAhead {
 }
 
 /// The builder. It ends early if its standard input closes, which happens even if `start` is killed.
-pub(crate) fn run(repo: &Repo) -> Result<()> {
+pub fn run(repo: &Repo) -> Result<()> {
     let root = repo.root.canonicalize()?;
     let (sender, closed) = mpsc::channel();
     send_at_end_of_input(sender);

@@ -1,17 +1,16 @@
 //! On Windows, `start` does not build ahead: it could not see the commands to which the build must give way.
 
 use anyhow::{Result, bail};
+use repository::repo::Repo;
 
-use crate::repo::Repo;
-
-pub(super) enum BuildAhead {}
+pub(crate) enum BuildAhead {}
 
 impl BuildAhead {
-    pub(super) fn start(_: &Repo) -> Option<BuildAhead> {
+    pub(crate) fn start(_: &Repo) -> Option<BuildAhead> {
         None
     }
 
-    pub(super) fn resume(&mut self) {}
+    pub(crate) fn resume(&mut self) {}
 }
 
 pub(crate) fn run(_: &Repo) -> Result<()> {

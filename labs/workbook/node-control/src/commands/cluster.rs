@@ -2,29 +2,33 @@
 //! the command.
 
 mod args;
+mod faults;
+mod options;
 mod restart;
 
 use anyhow::{Result, ensure};
+use repository::repo::Repo;
 use terminal::say;
 
-pub(crate) use self::args::Task;
+pub use self::args::Task;
 use self::args::WatchOption;
-use super::folders::{CLIENTS_FOLDER, EXPERIMENTS_FOLDER, nodes_folder};
-use super::lifecycle::{down, forget_logs, start, wait_for_discovery};
-use super::pid_files::is_running;
-use super::process::{self, Signal};
-use super::programs::{self, Programs};
-use super::section_servers::SectionServers;
-use super::shape::{Node, Plan, Shape, UpOptions};
-use super::wait::{end_of_input, wait_until};
-use super::without::{Missing, Without};
-use super::{action_log, copies, discovery, faults, locks, log, partition, ports, shell, status, storage};
-use crate::repo::Repo;
+pub(crate) use self::options::UpOptions;
+use crate::discovery::pid_files::is_running;
+use crate::discovery::section_servers::SectionServers;
+use crate::folders::{CLIENTS_FOLDER, EXPERIMENTS_FOLDER, nodes_folder};
+use crate::lifecycle::{down, forget_logs, start, storage, wait_for_discovery};
+use crate::logs::{self, action_log};
+use crate::process::{self, Signal};
+use crate::programs::{self, Programs};
+use crate::topology::without::{Missing, Without};
+use crate::topology::{Node, Plan, Shape};
+use crate::wait::{end_of_input, wait_until};
+use crate::{copies, discovery, locks, partition, ports, shell, status};
 
 /// Runs a subcommand.
-pub(crate) fn run(repo: &Repo, task: &Task) -> Result<()> {
+pub fn run(repo: &Repo, task: &Task) -> Result<()> {
     // `--watch` also shows what a fault causes at once.
-    let logs = log::Follower::new();
+    let logs = logs::Follower::new();
     let watch_or_suggest = |then: &WatchOption| {
         if then.watch {
             return status::watch(repo, logs);
@@ -55,7 +59,8 @@ pub(crate) fn run(repo: &Repo, task: &Task) -> Result<()> {
             let stopped = stop_drill_processes(repo) + down(repo);
             // The clean-up after a drill stops only the drill's nodes.
             #[cfg(unix)]
-            let stopped = stopped + if *after_input { 0 } else { super::scratch::servers::stop(repo)? };
+            let stopped =
+                stopped + if *after_input { 0 } else { crate::discovery::scratch_servers::stop(repo)? };
             if stopped == 0 {
                 say!("  {}", discovery::NOTHING_RUNS);
             }
@@ -73,7 +78,7 @@ pub(crate) fn run(repo: &Repo, task: &Task) -> Result<()> {
             );
             Ok(())
         }
-        Task::Log(options) => log::run(options),
+        Task::Log(options) => logs::run(options),
         Task::Status { then: then @ WatchOption { watch: true } } => watch_or_suggest(then),
         Task::Status { .. } => {
             status::status(repo);
@@ -86,7 +91,7 @@ pub(crate) fn run(repo: &Repo, task: &Task) -> Result<()> {
 }
 
 /// Starts the nodes that are not running. The caller holds [`locks::nodes`].
-pub(super) fn up(repo: &Repo, options: &UpOptions) -> Result<()> {
+pub(crate) fn up(repo: &Repo, options: &UpOptions) -> Result<()> {
     let options = &options.resolved(repo, None)?;
     let remembered = Plan::load(repo);
     let plan = match remembered.clone() {
@@ -125,7 +130,7 @@ fn suggest(repo: &Repo, plan: &Plan) -> Result<()> {
 }
 
 /// Prints the commands that show whether freshly started nodes keep the promise.
-pub(super) fn print_experiment(repo: &Repo, missing: &Missing, port: u16) {
+pub(crate) fn print_experiment(repo: &Repo, missing: &Missing, port: u16) {
     let Some((experiment, recipe)) = missing.experiment.as_ref().zip(missing.recipe()) else { return };
     let plan = Plan { shape: Shape::of_chapter(missing.chapter), port, ..Plan::default() };
     let (client, logs) = (programs::client_name(repo), shell::path(repo, &nodes_folder(repo)));

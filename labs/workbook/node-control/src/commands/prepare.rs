@@ -2,16 +2,16 @@
 //! wait.
 
 use anyhow::{Result, ensure};
+use repository::cargo::cargo;
+use repository::repo::{Lab, Repo};
+use repository::scoring::rebuild;
 use terminal::say;
 
-use super::build_progress::follow;
-use super::{book_server, programs};
-use crate::cargo::cargo;
-use crate::rebuild;
-use crate::repo::{Lab, Repo};
+use crate::programs::build_progress::follow;
+use crate::programs::{self, book_server};
 
 /// Prepares these labs, or by default those on the main path.
-pub(crate) fn prepare(repo: &Repo, labs: &[u32]) -> Result<()> {
+pub fn prepare(repo: &Repo, labs: &[u32]) -> Result<()> {
     let labs = chosen(repo, labs)?;
     say!("\n  This takes a few minutes the first time. Anything already built is skipped.\n");
     let fetch = cargo().current_dir(&repo.root).args(["fetch", "--locked"]).status()?;
@@ -30,13 +30,13 @@ pub(crate) fn prepare(repo: &Repo, labs: &[u32]) -> Result<()> {
 }
 
 /// Builds the reference nodes, and the nodes that drills, riddles and `--without` share for all labs.
-pub(super) fn build_nodes(repo: &Repo) -> Result<()> {
+pub(crate) fn build_nodes(repo: &Repo) -> Result<()> {
     programs::build_reference(repo)?;
     programs::build_mine(repo, &[], &[]).map(drop)
 }
 
 /// Builds what `cargo test` needs for one lab. A joint build of several labs may enable different features.
-pub(super) fn build_tests(repo: &Repo, lab: &Lab) -> Result<()> {
+pub(crate) fn build_tests(repo: &Repo, lab: &Lab) -> Result<()> {
     // Unlike `cargo test --no-run`, this finishes the dependencies even if the lab does not compile.
     let mut command = cargo();
     command.current_dir(&repo.root).args(["build", "--profile=test", "--tests", "--keep-going"]);

@@ -5,19 +5,21 @@ use std::hash::{BuildHasher, RandomState};
 use anyhow::{Context, Result, bail};
 use clap::Args;
 use colored::Colorize;
+use repository::repo::{self, Repo};
 use terminal::say;
 
-use super::riddles::{Riddle, candidates, latest_path};
-use super::shape::{FIRST_PORT, Plan, Shape, UpOptions, first_port};
-use super::without::{Missing, Without, plain};
-use super::{cluster, lifecycle, locks, pid_files, ports};
-use crate::repo::{self, Repo};
+use super::cluster::{self, UpOptions};
+use crate::discovery::pid_files;
+use crate::topology::riddle::{Riddle, candidates, latest_path};
+use crate::topology::without::{Missing, Without, plain};
+use crate::topology::{FIRST_PORT, Plan, Shape, first_port};
+use crate::{lifecycle, locks, ports};
 
 /// The options of `riddle`.
 #[derive(Args)]
-pub(crate) struct Options {
+pub struct Options {
     /// The chapter, 1 to 9
-    #[arg(value_parser = crate::lab_name::lab)]
+    #[arg(value_parser = repository::lab_name::lab)]
     chapter: u32,
     /// Start the riddle with this number on fresh nodes; it is the same on every machine
     #[arg(long, conflicts_with = "answer")]
@@ -38,7 +40,7 @@ fn is_riddle(plan: &Plan) -> bool {
 }
 
 /// Starts a riddle, or checks a guess. Returns false if the guess is wrong.
-pub(crate) fn run(repo: &Repo, options: &Options) -> Result<bool> {
+pub fn run(repo: &Repo, options: &Options) -> Result<bool> {
     let chapter = options.chapter;
     let candidates = candidates(repo, chapter)?;
     let latest = Riddle::latest(repo, chapter);

@@ -4,7 +4,6 @@
 
 mod pages;
 pub(super) mod restart;
-pub(super) mod servers;
 mod setup;
 
 use std::io::{self, ErrorKind, IsTerminal, Write};
@@ -13,17 +12,20 @@ use std::path::{Path, PathBuf};
 use std::{env, fs};
 
 use anyhow::{Context, Result, bail, ensure};
+use repository::repo::Repo;
 use sessions::Group;
 use terminal::say;
 
-use super::folders::SCRATCH_PREFIX;
-use super::shape::{Node, Plan, Shape};
-use super::{action_log, discovery, lifecycle, locks, ports, process, programs, shell, status, storage};
-use crate::repo::Repo;
+use crate::discovery::{self, scratch_servers};
+use crate::folders::SCRATCH_PREFIX;
+use crate::lifecycle::{self, storage};
+use crate::logs::action_log;
+use crate::topology::{Node, Plan, Shape};
+use crate::{locks, ports, process, programs, shell, status};
 
 /// Prints the commands for the shell. `section` names a group of blocks, whose set-up is run first. With
 /// `keep`, the commands only set PATH, and nothing is stopped.
-pub(crate) fn scratch(repo: &Repo, section: Option<&str>, keep: bool) -> Result<()> {
+pub fn scratch(repo: &Repo, section: Option<&str>, keep: bool) -> Result<()> {
     let argument = section.map(shell::quote).or_else(|| keep.then(|| "--keep".into()));
     ensure!(
         !io::stdout().is_terminal(),
@@ -54,7 +56,7 @@ fn prepare(repo: &Repo, group: Option<&Group>, keep: bool) -> Result<String> {
         print!("{}", status::scratch_folders(repo, &discovery::servers(repo)));
         return Ok(export);
     }
-    servers::stop(repo)?;
+    scratch_servers::stop(repo)?;
     stop_nodes(repo);
     check_ports(repo, group)?;
     // Choose the folder last, because a server may save a snapshot when it stops.

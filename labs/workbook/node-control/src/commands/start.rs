@@ -16,19 +16,22 @@ use std::time::Duration;
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use clap::Args;
 use colored::Colorize;
+use repository::repo::Repo;
 use terminal::say;
 
-use super::book_server::{self, BookServer, ENGLISH};
 use super::build_ahead::BuildAhead;
-use super::folders::{log_path, nodes_folder};
-use super::lifecycle::{self, command, wait_until_ready};
-use super::process::EXIT_WITH_PARENT;
-use super::programs::{self, Programs};
-use super::section_servers::SectionServers;
-use super::shape::{Node, Plan, Shape, UpOptions};
-use super::wait::{send_at_end_of_input, wait_until};
-use super::{advice, discovery, locks, log_tail, pid_files, ports, storage};
-use crate::repo::Repo;
+use super::cluster::UpOptions;
+use crate::discovery::section_servers::SectionServers;
+use crate::discovery::{self, pid_files};
+use crate::folders::{log_path, nodes_folder};
+use crate::lifecycle::{self, command, storage, wait_until_ready};
+use crate::process::{EXIT_WITH_PARENT, log_tail};
+use crate::programs::book_server::{self, BookServer, ENGLISH};
+use crate::programs::{self, Programs};
+use crate::status::advice;
+use crate::topology::{Node, Plan, Shape};
+use crate::wait::{send_at_end_of_input, wait_until};
+use crate::{locks, ports};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
@@ -72,7 +75,7 @@ impl Drop for Processes {
 
 /// The options of `start`.
 #[derive(Args, Clone, Debug)]
-pub(crate) struct Options {
+pub struct Options {
     #[command(flatten)]
     nodes: UpOptions,
     /// The port of the book (default: 3000, or the next free port)
@@ -84,7 +87,7 @@ pub(crate) struct Options {
 }
 
 /// Serves the book and runs the nodes, by default a cluster of six.
-pub(crate) fn start(repo: &Repo, options: &Options) -> Result<()> {
+pub fn start(repo: &Repo, options: &Options) -> Result<()> {
     let plan = Plan::of(&options.nodes.resolved(repo, Some(Shape::Cluster))?)?;
     let translation = book_server::translation(repo, &options.language)?;
     let lock = locks::nodes(repo)?;
@@ -346,7 +349,7 @@ fn described(plan: &Plan, last: u16) -> String {
 }
 
 /// Runs a command and kills it when standard input closes, so that it never outlives the parent.
-pub(crate) fn supervise(args: &[String]) -> Result<bool> {
+pub fn supervise(args: &[String]) -> Result<bool> {
     let (program, arguments) = args.split_first().context("tend needs a command")?;
     let mut child = Command::new(program)
         .args(arguments)

@@ -10,9 +10,9 @@ use anyhow::{Context, Result, ensure};
 use tempfile::NamedTempFile;
 
 use super::Source;
-use crate::nodes::client::{self, ErrorReply};
-use crate::nodes::process;
-use crate::nodes::wait::{READY_TRIES, wait_until};
+use crate::client::{self, ErrorReply};
+use crate::process;
+use crate::wait::{READY_TRIES, wait_until};
 
 /// How many poll intervals a snapshot may take: 30 s.
 const SAVE_POLLS: u32 = 4 * READY_TRIES;

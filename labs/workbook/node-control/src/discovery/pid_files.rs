@@ -5,18 +5,18 @@ use std::path::PathBuf;
 
 use anyhow::Result;
 use clap::ValueEnum;
+use repository::repo::{self, Repo};
 
-use super::client;
-use super::folders::{log_path, nodes_folder};
-use super::process::{self, Candidate};
-use super::shape::{Node, Plan, Shape};
-use crate::repo::{self, Repo};
+use crate::client;
+use crate::folders::{log_path, nodes_folder};
+use crate::process::{self, Candidate};
+use crate::topology::{Node, Plan, Shape};
 
-pub(crate) fn pid_path(repo: &Repo, name: &str) -> PathBuf {
+pub fn pid_path(repo: &Repo, name: &str) -> PathBuf {
     nodes_folder(repo).join(format!("{name}.pid"))
 }
 
-pub(crate) fn write_pid_file(repo: &Repo, node: &Node, pid: u32) -> Result<()> {
+pub fn write_pid_file(repo: &Repo, node: &Node, pid: u32) -> Result<()> {
     Ok(repo::write(&pid_path(repo, &node.name), &format!("{pid}\n"))?)
 }
 
@@ -27,7 +27,7 @@ pub(crate) fn started(repo: &Repo, node: &Node) -> Option<u32> {
 }
 
 /// Like [`started`], but also finds a node that the reader has restarted by hand in its own folder.
-pub(crate) fn running(repo: &Repo, node: &Node) -> Option<u32> {
+pub fn running(repo: &Repo, node: &Node) -> Option<u32> {
     let folder = nodes_folder(repo).join(&node.name);
     // Searching all processes is slow, so first check that anything listens.
     started(repo, node)
@@ -35,7 +35,7 @@ pub(crate) fn running(repo: &Repo, node: &Node) -> Option<u32> {
 }
 
 /// Whether any node of the plan is running.
-pub(crate) fn is_running(repo: &Repo, plan: &Plan) -> bool {
+pub fn is_running(repo: &Repo, plan: &Plan) -> bool {
     plan.nodes().iter().any(|node| running(repo, node).is_some())
 }
 

@@ -8,20 +8,20 @@ use std::path::Path;
 
 use anyhow::{Result, bail};
 use processes::Process;
+use repository::repo::Repo;
 use rustix::process::{Signal, kill_process};
 use terminal::say;
 
-use crate::nodes::folders::{SCRATCH_PREFIX, TEST_FOLDER};
-use crate::nodes::process;
-use crate::nodes::section_servers::SectionServers;
-use crate::nodes::wait::{READY_TRIES, wait_until};
-use crate::repo::Repo;
+use super::section_servers::SectionServers;
+use crate::folders::{SCRATCH_PREFIX, TEST_FOLDER};
+use crate::process;
+use crate::wait::{READY_TRIES, wait_until};
 
 /// How many poll intervals a server gets before it is killed.
 const GRACE_POLLS: u32 = 20;
 
 /// The servers that run in scratch folders.
-pub(in crate::nodes) fn running(repo: &Repo) -> Vec<Process> {
+pub(crate) fn running(repo: &Repo) -> Vec<Process> {
     without_forks(&with_forks(repo))
 }
 
@@ -38,7 +38,7 @@ fn with_forks(repo: &Repo) -> Vec<Process> {
 }
 
 /// Stops the servers, and returns their number.
-pub(in crate::nodes) fn stop(repo: &Repo) -> Result<usize> {
+pub(crate) fn stop(repo: &Repo) -> Result<usize> {
     let servers = with_forks(repo);
     let have_exited = || processes::still_running(&servers).is_empty();
     servers.iter().for_each(Process::terminate);
@@ -63,7 +63,7 @@ pub(in crate::nodes) fn stop(repo: &Repo) -> Result<usize> {
 }
 
 /// Whether this is a server that runs in or below one of this workbook's scratch folders, even a deleted one.
-pub(in crate::nodes) fn is_scratch_server(repo: &Repo, process: &Process) -> bool {
+pub(crate) fn is_scratch_server(repo: &Repo, process: &Process) -> bool {
     // Compare folders and not their paths, which differ behind a symbolic link or in a container.
     let identity = |folder: &Path| folder.metadata().ok().map(|folder| (folder.dev(), folder.ino()));
     let Some(target) = identity(&repo.path("target")).filter(|_| process.is_server()) else { return false };

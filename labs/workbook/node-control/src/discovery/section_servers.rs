@@ -4,46 +4,46 @@
 use std::fs;
 use std::path::PathBuf;
 
+use repository::repo::Repo;
 use serde::{Deserialize, Serialize};
 
-use super::discovery;
-use super::folders::nodes_folder;
-use crate::repo::Repo;
+use crate::discovery;
+use crate::folders::nodes_folder;
 
 /// The current section, from its first line until its servers are stopped.
 #[derive(Serialize, Deserialize)]
-pub(super) struct SectionServers {
+pub(crate) struct SectionServers {
     /// Its scratch folder, relative to the workbook.
-    pub(super) folder: PathBuf,
-    pub(super) servers: Vec<ServerCommand>,
+    pub(crate) folder: PathBuf,
+    pub(crate) servers: Vec<ServerCommand>,
 }
 
 #[derive(Serialize, Deserialize)]
-pub(super) struct ServerCommand {
-    pub(super) port: u16,
-    pub(super) command: String,
-    pub(super) log: String,
+pub(crate) struct ServerCommand {
+    pub(crate) port: u16,
+    pub(crate) command: String,
+    pub(crate) log: String,
 }
 
 impl SectionServers {
-    pub(super) fn load(repo: &Repo) -> Option<SectionServers> {
+    pub(crate) fn load(repo: &Repo) -> Option<SectionServers> {
         let section: SectionServers = toml::from_str(&fs::read_to_string(path(repo)).ok()?).ok()?;
         (!section.servers.is_empty() && repo.path(&section.folder).is_dir()).then_some(section)
     }
 
     #[cfg(unix)]
-    pub(super) fn save(&self, repo: &Repo) -> anyhow::Result<()> {
-        Ok(crate::repo::write(&path(repo), &toml::to_string(self)?)?)
+    pub(crate) fn save(&self, repo: &Repo) -> anyhow::Result<()> {
+        Ok(repository::repo::write(&path(repo), &toml::to_string(self)?)?)
     }
 
     /// Forgets the section, unless some servers are still running in a scratch folder.
-    pub(super) fn forget_if_stopped(repo: &Repo) {
+    pub(crate) fn forget_if_stopped(repo: &Repo) {
         if path(repo).exists() && discovery::servers(repo).is_empty() {
             let _ = fs::remove_file(path(repo));
         }
     }
 
-    pub(super) fn has(&self, port: u16) -> bool {
+    pub(crate) fn has(&self, port: u16) -> bool {
         self.servers.iter().any(|server| server.port == port)
     }
 }

@@ -4,22 +4,22 @@ use std::process::Command;
 
 use ::client::cluster_nodes::{NO_LINK, NodeLine};
 use anyhow::{Context, Result, bail};
+use repository::repo::Repo;
 
-use super::client::{self, ErrorReply};
-use super::cluster_view::View;
-use super::folders::log_path;
-use super::log_tail;
-use super::programs::Programs;
-use super::shape::Node;
-use super::wait::{READY_TRIES, wait_until};
-use crate::repo::Repo;
+use crate::client::cluster_view::View;
+use crate::client::{self, ErrorReply};
+use crate::folders::log_path;
+use crate::process::log_tail;
+use crate::programs::Programs;
+use crate::topology::Node;
+use crate::wait::{READY_TRIES, wait_until};
 
 /// A member's flags. The node timeout is short, so that users can watch a failover happen.
-pub(super) const FLAGS: [&str; 4] = ["--cluster-enabled", "yes", "--cluster-node-timeout", "5000"];
+pub(crate) const FLAGS: [&str; 4] = ["--cluster-enabled", "yes", "--cluster-node-timeout", "5000"];
 
 /// Creates the cluster if the nodes are new, with this many `replicas` for each master. Then waits, up to a
 /// timeout, until each node serves and is connected to all others. Restarted nodes reconnect without help.
-pub(super) fn make_cluster(repo: &Repo, programs: &Programs, nodes: &[Node], replicas: usize) -> Result<()> {
+pub fn make_cluster(repo: &Repo, programs: &Programs, nodes: &[Node], replicas: usize) -> Result<()> {
     let is_alone = |node: &Node| {
         client::ask(node.port, "CLUSTER INFO")
             .is_ok_and(|info| client::field(&info, "cluster_known_nodes") == Some("1"))
@@ -49,7 +49,7 @@ pub(super) fn make_cluster(repo: &Repo, programs: &Programs, nodes: &[Node], rep
 }
 
 /// The command that makes a cluster of new nodes.
-pub(super) fn create_command(programs: &Programs, nodes: &[Node], replicas: usize) -> Result<Command> {
+pub fn create_command(programs: &Programs, nodes: &[Node], replicas: usize) -> Result<Command> {
     let mut command = programs.client()?;
     command.args(["--cluster", "create"]).args(nodes.iter().map(|node| format!("127.0.0.1:{}", node.port)));
     command.args(["--cluster-replicas", &replicas.to_string(), "--cluster-yes"]);

@@ -3,12 +3,12 @@
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use super::client;
-use super::shape::Node;
-use super::wait::{READY_TRIES, wait_until};
+use crate::client;
+use crate::topology::Node;
+use crate::wait::{READY_TRIES, wait_until};
 
 /// The master's name in the sentinels' configuration.
-pub(super) const WATCHED: &str = "mymaster";
+pub const WATCHED: &str = "mymaster";
 
 /// The number of sentinels that must agree that the master is down.
 const QUORUM: usize = 2;
@@ -20,10 +20,10 @@ const DOWN_AFTER: u32 = 3000;
 const FAILOVER_TIMEOUT: u32 = 20_000;
 
 /// A sentinel's configuration, in its directory.
-pub(super) const FILE: &str = "sentinel.conf";
+pub(crate) const FILE: &str = "sentinel.conf";
 
 /// Writes the sentinel's configuration, unless it exists: a restarted sentinel keeps its state.
-pub(super) fn prepare(directory: &Path, node: &Node, master: u16) -> io::Result<PathBuf> {
+pub(crate) fn prepare(directory: &Path, node: &Node, master: u16) -> io::Result<PathBuf> {
     let file = directory.join(FILE);
     if !file.exists() {
         let ours = if node.is_redis { "" } else { "enable-test-partition yes\n" };
@@ -39,7 +39,7 @@ pub(super) fn prepare(directory: &Path, node: &Node, master: u16) -> io::Result<
 }
 
 /// The commands that give a running sentinel the same settings as [`prepare`].
-pub(super) fn monitor_commands(master: u16) -> [String; 3] {
+pub(crate) fn monitor_commands(master: u16) -> [String; 3] {
     [
         format!("SENTINEL MONITOR {WATCHED} 127.0.0.1 {master} {QUORUM}"),
         format!("SENTINEL SET {WATCHED} down-after-milliseconds {DOWN_AFTER}"),
@@ -49,7 +49,7 @@ pub(super) fn monitor_commands(master: u16) -> [String; 3] {
 
 /// Waits, up to a timeout, until each sentinel knows the others and the replicas. Discovery takes a few
 /// seconds.
-pub(super) fn wait_until_met(sentinels: &[Node], replicas: usize) {
+pub(crate) fn wait_until_met(sentinels: &[Node], replicas: usize) {
     let knows_all = |node: &Node| {
         let fields = match client::ask_list(node.port, &format!("SENTINEL MASTER {WATCHED}")) {
             Ok(fields) => fields,

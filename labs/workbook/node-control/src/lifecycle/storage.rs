@@ -4,12 +4,12 @@ use std::path::Path;
 use std::process::Command;
 use std::{fs, io};
 
+use repository::repo::Repo;
 use terminal::say;
 
-use super::folders::nodes_folder;
 use super::sentinels;
-use super::shape::{Node, Plan};
-use crate::repo::Repo;
+use crate::folders::nodes_folder;
+use crate::topology::{Node, Plan};
 
 /// A durable node's configuration, in its directory.
 const CONFIG_FILE: &str = "redis.conf";
@@ -20,7 +20,7 @@ const SNAPSHOT_FILE: &str = "dump.rdb";
 /// A durable node's AOF, in its directory.
 const AOF_FOLDER: &str = "appendonlydir";
 
-pub(super) const DELETED: &str = "Deleted the nodes' data. Their logs stay until new nodes start.";
+pub(crate) const DELETED: &str = "Deleted the nodes' data. Their logs stay until new nodes start.";
 
 /// The section that explains how a master's restart can empty its replicas.
 const EMPTY_RESTART_SECTION: &str = "ch01-one-replica.html#what-a-replica-does-not-give-you";
@@ -29,7 +29,7 @@ const EMPTY_RESTART_SECTION: &str = "ch01-one-replica.html#what-a-replica-does-n
 ///
 /// A durable node has its role in a file, which the sentinels update with `CONFIG REWRITE`. With
 /// `--replicaof`, a promoted replica would restart as a replica of the old master, and copy its stale data.
-pub(super) fn configure(command: &mut Command, directory: &Path, node: &Node) -> io::Result<()> {
+pub(crate) fn configure(command: &mut Command, directory: &Path, node: &Node) -> io::Result<()> {
     if node.is_durable {
         let file = directory.join(CONFIG_FILE);
         if !file.exists() {
@@ -44,7 +44,7 @@ pub(super) fn configure(command: &mut Command, directory: &Path, node: &Node) ->
 }
 
 /// The port of the master with which this node restarts. A failover changes it in a durable node's file.
-pub(super) fn configured_master(repo: &Repo, node: &Node) -> Option<u16> {
+pub(crate) fn configured_master(repo: &Repo, node: &Node) -> Option<u16> {
     let Ok(text) = fs::read_to_string(nodes_folder(repo).join(&node.name).join(CONFIG_FILE)) else {
         return node.replica_of;
     };
@@ -52,7 +52,7 @@ pub(super) fn configured_master(repo: &Repo, node: &Node) -> Option<u16> {
 }
 
 /// Deletes a node's persistent files, so that it next starts without the old configuration and keys.
-pub(super) fn delete(repo: &Repo, node: &Node) {
+pub fn delete(repo: &Repo, node: &Node) {
     let directory = nodes_folder(repo).join(&node.name);
     for file in [CONFIG_FILE, sentinels::FILE, "nodes.conf", SNAPSHOT_FILE] {
         let _ = fs::remove_file(directory.join(file));
@@ -61,7 +61,7 @@ pub(super) fn delete(repo: &Repo, node: &Node) {
 }
 
 /// Deletes what earlier nodes have left behind, before a new plan is saved and its `nodes` start.
-pub(super) fn start_afresh(repo: &Repo, nodes: &[&Node]) {
+pub(crate) fn start_afresh(repo: &Repo, nodes: &[&Node]) {
     if let Some(earlier) = Plan::load(repo) {
         earlier.nodes().iter().for_each(|node| delete(repo, node));
         say!("  Deleted the data of the earlier {}.", earlier.shape.label());
@@ -70,11 +70,11 @@ pub(super) fn start_afresh(repo: &Repo, nodes: &[&Node]) {
 }
 
 /// The lines that warn of a shape in which a restart can lose data. Empty for a durable shape.
-pub(super) fn warning(plan: &Plan) -> String {
+pub(crate) fn warning(plan: &Plan) -> String {
     if plan.shape.is_durable() { String::new() } else { no_aof_warning() }
 }
 
-pub(super) fn no_aof_warning() -> String {
+pub(crate) fn no_aof_warning() -> String {
     format!(
         "  No AOF here: restarting a crashed master can erase the keys on all nodes.\n  \
          Why: the book, {EMPTY_RESTART_SECTION}\n"

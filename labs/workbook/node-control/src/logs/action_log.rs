@@ -8,29 +8,29 @@ use std::path::PathBuf;
 use std::time::SystemTime;
 
 use chrono::{Local, NaiveDateTime};
+use log_reader::FORMAT;
+use repository::repo::Repo;
 
-use super::folders::nodes_folder;
-use super::partition;
-use super::shape::{Node, Plan};
-use crate::repo::Repo;
-use workbook::log::FORMAT;
+use crate::folders::nodes_folder;
+use crate::partition;
+use crate::topology::{Node, Plan};
 
 /// A line's text before and after its time, as in a server's log.
 const PREFIX: &str = "0:M ";
 const SEPARATOR: &str = " * You: ";
 
-pub(super) fn path(repo: &Repo) -> PathBuf {
+pub(crate) fn path(repo: &Repo) -> PathBuf {
     nodes_folder(repo).join("actions.log")
 }
 
 /// Forgets the earlier actions. `nodes` are about to start; a section has none.
-pub(super) fn begin(repo: &Repo, nodes: &[Node]) {
+pub(crate) fn begin(repo: &Repo, nodes: &[Node]) {
     let _ = fs::create_dir_all(nodes_folder(repo)).and_then(|()| File::create(path(repo)));
     record(repo, "start", nodes.iter().map(|node| &node.name));
 }
 
 /// Records an action just before it happens. If that fails, the action still happens, and only lacks its row.
-pub(super) fn record(repo: &Repo, action: &str, names: impl IntoIterator<Item = impl ToString>) {
+pub fn record(repo: &Repo, action: &str, names: impl IntoIterator<Item = impl ToString>) {
     let names = Vec::from_iter(names.into_iter().map(|name| name.to_string())).join(", ");
     let line = format!("{PREFIX}{}{SEPARATOR}{action} {names}\n", Local::now().format(FORMAT));
     let _ =
@@ -38,7 +38,7 @@ pub(super) fn record(repo: &Repo, action: &str, names: impl IntoIterator<Item = 
 }
 
 /// Records that the plan's partition is about to be applied.
-pub(super) fn record_partition(repo: &Repo, plan: &Plan) {
+pub fn record_partition(repo: &Repo, plan: &Plan) {
     match &plan.partition[..] {
         [] => record(repo, "heal", [""; 0]),
         [sides @ .., _] => {
@@ -49,7 +49,7 @@ pub(super) fn record_partition(repo: &Repo, plan: &Plan) {
 }
 
 /// When the journal began, and the names of the nodes that started then.
-pub(super) fn beginning(repo: &Repo) -> Option<(SystemTime, Vec<String>)> {
+pub(crate) fn beginning(repo: &Repo) -> Option<(SystemTime, Vec<String>)> {
     let text = fs::read_to_string(path(repo)).ok()?;
     let (time, action) = text.lines().next()?.strip_prefix(PREFIX)?.split_once(SEPARATOR)?;
     let time = NaiveDateTime::parse_from_str(time, FORMAT).ok()?.and_local_timezone(Local).earliest()?;

@@ -4,9 +4,11 @@ use std::collections::BTreeMap;
 use std::net::TcpListener;
 use std::thread;
 
-use crate::nodes::shape::Plan;
-use crate::nodes::{client, pid_files};
-use crate::repo::Repo;
+use repository::repo::Repo;
+
+use crate::client;
+use crate::discovery::pid_files;
+use crate::topology::Plan;
 
 /// A program that holds a port.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -102,7 +104,7 @@ fn find(repo: &Repo, ports: &[u16]) -> Vec<(u16, Holder)> {
 fn from_system(repo: &Repo, ports: &[u16]) -> Vec<(u16, Holder)> {
     let holder = |process: processes::Process| {
         let (pid, is_suspended) = (process.id(), process.is_suspended);
-        let (kind, place) = if crate::nodes::scratch::servers::is_scratch_server(repo, &process) {
+        let (kind, place) = if crate::discovery::scratch_servers::is_scratch_server(repo, &process) {
             (Kind::Node, " in a scratch folder")
         } else if process.is_server() {
             (Kind::Server { pid, is_suspended }, "")

@@ -13,12 +13,12 @@ const PROGRAM_TAIL: usize = 24;
 const PANIC: usize = 4;
 
 /// The end of the log of a process that exits when it panics. An earlier panic is from before a restart.
-pub(super) fn log_tail(path: &Path) -> String {
+pub fn log_tail(path: &Path) -> String {
     render(path, TAIL, false)
 }
 
 /// The end of the log of a learner's program, which keeps running after one of its tasks has panicked.
-pub(super) fn program_log_tail(path: &Path) -> String {
+pub fn program_log_tail(path: &Path) -> String {
     render(path, PROGRAM_TAIL, true)
 }
 

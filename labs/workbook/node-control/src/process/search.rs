@@ -8,7 +8,7 @@ use processes::Process;
 use super::Candidate;
 
 /// All server processes on this machine.
-pub(in crate::nodes) fn servers() -> Vec<Candidate> {
+pub(crate) fn servers() -> Vec<Candidate> {
     let servers = Vec::from_iter(processes::running().into_iter().filter(Process::is_server));
     let candidate = |server: &Process| {
         let pid = server.id();
@@ -21,7 +21,7 @@ pub(in crate::nodes) fn servers() -> Vec<Candidate> {
 
 /// Whether this is the child in which Redis writes a snapshot or an AOF. If its parent has crashed, only its
 /// title, such as `redis-rdb-bgsave`, tells it from a server.
-pub(in crate::nodes) fn is_fork(process: &Process, servers: &[Process]) -> bool {
+pub(crate) fn is_fork(process: &Process, servers: &[Process]) -> bool {
     servers.iter().any(|server| process.parent == Some(server.pid))
         || ["redis-rdb-", "redis-aof-", "valkey-rdb-", "valkey-aof-"]
             .iter()
@@ -29,14 +29,14 @@ pub(in crate::nodes) fn is_fork(process: &Process, servers: &[Process]) -> bool 
 }
 
 /// Whether this folder is the process's working directory, in which a server keeps its data.
-pub(in crate::nodes) fn works_in(pid: u32, folder: &Path) -> bool {
+pub(crate) fn works_in(pid: u32, folder: &Path) -> bool {
     let identity = |folder: &Path| folder.metadata().ok().map(|folder| (folder.dev(), folder.ino()));
     let own = processes::working_directory(pid).and_then(|own| identity(&processes::as_seen_by(pid, &own)));
     own.is_some() && own == identity(folder)
 }
 
 /// The servers and clients whose working directory is this folder, or is below it.
-pub(in crate::nodes) fn programs_below(folder: &Path) -> Vec<u32> {
+pub(crate) fn programs_below(folder: &Path) -> Vec<u32> {
     let Ok(folder) = folder.canonicalize() else { return Vec::new() };
     let programs = processes::running().into_iter().filter(|one| one.is_server() || one.name == "ha-cli");
     let is_below = |pid: &u32| {
@@ -48,7 +48,7 @@ pub(in crate::nodes) fn programs_below(folder: &Path) -> Vec<u32> {
 }
 
 /// The server that works in this folder and listens on this port.
-pub(in crate::nodes) fn server_in(folder: &Path, port: u16) -> Option<u32> {
+pub(crate) fn server_in(folder: &Path, port: u16) -> Option<u32> {
     let mut servers = processes::running();
     servers.retain(|process| process.is_server() && works_in(process.id(), folder));
     let mut listeners = processes::ports_of(&servers).into_iter();
@@ -56,16 +56,16 @@ pub(in crate::nodes) fn server_in(folder: &Path, port: u16) -> Option<u32> {
 }
 
 /// Whether one of this user's processes has exited. `None` on a system that does not tell.
-pub(in crate::nodes) fn has_exited(pid: u32) -> Option<bool> {
+pub(crate) fn has_exited(pid: u32) -> Option<bool> {
     Some(processes::working_directory(pid).is_none())
 }
 
-pub(in crate::nodes) fn is_suspended(pid: u32) -> bool {
+pub(crate) fn is_suspended(pid: u32) -> bool {
     processes::running().iter().any(|process| process.id() == pid && process.is_suspended)
 }
 
 /// Ctrl-Z suspends `start` together with its nodes, whereas `kill -STOP` leaves a node's parent running.
-pub(in crate::nodes) fn is_parent_suspended(pid: u32) -> bool {
+pub(crate) fn is_parent_suspended(pid: u32) -> bool {
     let all = processes::running();
     let parent = all.iter().find(|process| process.id() == pid).and_then(|process| process.parent);
     all.iter().any(|process| Some(process.pid) == parent && process.is_suspended)

@@ -4,30 +4,30 @@ use std::path::Path;
 
 use super::Candidate;
 
-pub(in crate::nodes) fn servers() -> Vec<Candidate> {
+pub(crate) fn servers() -> Vec<Candidate> {
     Vec::new()
 }
 
-pub(in crate::nodes) fn works_in(_pid: u32, _folder: &Path) -> bool {
+pub(crate) fn works_in(_pid: u32, _folder: &Path) -> bool {
     false
 }
 
-pub(in crate::nodes) fn programs_below(_folder: &Path) -> Vec<u32> {
+pub(crate) fn programs_below(_folder: &Path) -> Vec<u32> {
     Vec::new()
 }
 
-pub(in crate::nodes) fn server_in(_folder: &Path, _port: u16) -> Option<u32> {
+pub(crate) fn server_in(_folder: &Path, _port: u16) -> Option<u32> {
     None
 }
 
-pub(in crate::nodes) fn has_exited(_pid: u32) -> Option<bool> {
+pub(crate) fn has_exited(_pid: u32) -> Option<bool> {
     None
 }
 
-pub(in crate::nodes) fn is_suspended(_pid: u32) -> bool {
+pub(crate) fn is_suspended(_pid: u32) -> bool {
     false
 }
 
-pub(in crate::nodes) fn is_parent_suspended(_pid: u32) -> bool {
+pub(crate) fn is_parent_suspended(_pid: u32) -> bool {
     false
 }

@@ -7,32 +7,32 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
+use repository::repo::Repo;
 
 use super::build_progress::{Target, build};
-use crate::repo::Repo;
 
-pub(super) const ENGLISH: &str = "en";
+pub(crate) const ENGLISH: &str = "en";
 
 /// The book as `start` serves it.
-pub(super) struct BookServer {
-    pub(super) port: u16,
+pub(crate) struct BookServer {
+    pub(crate) port: u16,
     /// The language that is served beside English.
-    pub(super) translation: Option<String>,
+    pub(crate) translation: Option<String>,
 }
 
 impl BookServer {
-    pub(super) fn language(&self) -> &str {
+    pub(crate) fn language(&self) -> &str {
         self.translation.as_deref().unwrap_or(ENGLISH)
     }
 
     /// The address of the first page in the reader's language.
-    pub(super) fn url(&self) -> String {
+    pub(crate) fn url(&self) -> String {
         let path = self.translation.as_ref().map(|language| format!("/{language}/"));
         format!("http://127.0.0.1:{}{}", self.port, path.unwrap_or_default())
     }
 
     /// Builds the program that serves this book, and returns its path.
-    pub(super) fn build_server(&self, repo: &Repo) -> Result<PathBuf> {
+    pub(crate) fn build_server(&self, repo: &Repo) -> Result<PathBuf> {
         match self.translation {
             // The English server could build and run this program, but its progress would go to the log.
             Some(_) => server(repo, "translation"),
@@ -41,7 +41,7 @@ impl BookServer {
     }
 
     /// Whether the server responds. An open port is not enough: it listens before the pages are rendered.
-    pub(super) fn answers(&self, timeout: Duration) -> bool {
+    pub(crate) fn answers(&self, timeout: Duration) -> bool {
         let ask = || -> io::Result<()> {
             let mut stream = TcpStream::connect(("127.0.0.1", self.port))?;
             stream.set_read_timeout(Some(timeout))?;
@@ -54,7 +54,7 @@ impl BookServer {
 
 /// Checks that the book has this language, and returns `None` for English. The server checks that too, but
 /// only after a long build.
-pub(super) fn translation(repo: &Repo, language: &str) -> Result<Option<String>> {
+pub(crate) fn translation(repo: &Repo, language: &str) -> Result<Option<String>> {
     let files = fs::read_dir(repo.path("book/po")).into_iter().flatten().flatten();
     let codes = files.filter_map(|file| Some(file.file_name().to_str()?.strip_suffix(".po")?.to_owned()));
     let mut known = Vec::from_iter(codes.chain([ENGLISH.into()]));
@@ -68,7 +68,7 @@ pub(super) fn translation(repo: &Repo, language: &str) -> Result<Option<String>>
 }
 
 /// Builds the program that renders and serves the English book, and returns its path.
-pub(crate) fn english_server(repo: &Repo) -> Result<PathBuf> {
+pub fn english_server(repo: &Repo) -> Result<PathBuf> {
     server(repo, "book")
 }
 

@@ -9,24 +9,24 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
 use launch::Watchdog;
+use repository::cargo::{cargo, executable};
+use repository::repo::Repo;
 use terminal::say;
 
-use super::heartbeat;
-use super::wait::{now, shown};
-use crate::cargo::{cargo, executable};
-use crate::repo::Repo;
+use crate::heartbeat;
+use crate::wait::{now, shown};
 
 /// Programs to build with [`launch::BUILD`].
 #[derive(Clone, Copy, Default)]
-pub(super) struct Target<'a> {
+pub(crate) struct Target<'a> {
     /// What progress messages call the target, such as "the nodes".
-    pub(super) what: &'a str,
+    pub(crate) what: &'a str,
     /// Additional arguments for cargo.
-    pub(super) options: &'a [String],
+    pub(crate) options: &'a [String],
     /// Additional environment variables for cargo.
-    pub(super) environment: &'a [(&'a str, PathBuf)],
+    pub(crate) environment: &'a [(&'a str, PathBuf)],
     /// Called after a failed build. Only the errors of a second build are then shown.
-    pub(super) before_retry: Option<&'a Repair<'a>>,
+    pub(crate) before_retry: Option<&'a Repair<'a>>,
 }
 
 /// Changes the sources, given cargo's messages.
@@ -36,7 +36,7 @@ type Repair<'a> = dyn Fn(&str) -> Result<()> + 'a;
 const CARGO_FAILED: i32 = 101;
 
 /// Builds these binaries, and returns their paths in the same order.
-pub(super) fn build(repo: &Repo, target: &Target<'_>, binaries: &[&str]) -> Result<Vec<PathBuf>> {
+pub(crate) fn build(repo: &Repo, target: &Target<'_>, binaries: &[&str]) -> Result<Vec<PathBuf>> {
     let attempt = || {
         let mut command = cargo();
         command.current_dir(&repo.root).args(launch::BUILD).args(launch::PACKAGES);
@@ -57,7 +57,7 @@ pub(super) fn build(repo: &Repo, target: &Target<'_>, binaries: &[&str]) -> Resu
 }
 
 /// Runs a cargo command, and shows its progress and its messages. Prints nothing if there is no work.
-pub(super) fn follow(command: Command, what: &str) -> Result<()> {
+pub(crate) fn follow(command: Command, what: &str) -> Result<()> {
     report(&run(command, what)?, what, &[]).map(drop)
 }
 
@@ -107,7 +107,7 @@ fn locked_binary<'a>(stderr: &str, binaries: &[&'a str]) -> Option<&'a str> {
 }
 
 /// The advice for a binary that cannot be replaced because it is running.
-pub(super) fn locked_binary_advice(program: &str) -> String {
+pub(crate) fn locked_binary_advice(program: &str) -> String {
     format!(
         "{program} is running, and Windows cannot replace a running program. Stop it with `cargo workbook cluster down`, or with \
          Ctrl-C where you started it, and try again"

@@ -4,7 +4,8 @@
 //! (`core_types::learner`). No line moves, so the compiler's line numbers match the learner's file.
 //!
 //! Normally a copy also has the reference bodies and the known mistakes, and each node selects its bodies at
-//! run time. So one build serves any choice of the learner's labs, and any [removed](super::without) promise.
+//! run time. So one build serves any choice of the learner's labs, and any
+//! [removed](crate::topology::without) promise.
 //! If that is [not possible](is_switchable) or does not compile, a selected lab is copied without that
 //! switch, and any other lab is copied from the reference.
 
@@ -18,18 +19,16 @@ use std::process::Command;
 use anyhow::{Result, bail};
 use lessons::mistakes;
 use regions::copy::{self, Fallback, Generator, Source};
-use regions::{lab_files, seals};
+use regions::{lab_files, region, scanner, seals};
+use repository::exercises::{self, Exercise};
+use repository::lab_copies::Purpose;
+use repository::repo::{self, Lab, Repo};
+use repository::{generate, source};
 
-use super::process;
-use crate::author::generate;
-use crate::exercises::{self, Exercise};
-use crate::lab_copies::Purpose;
-use crate::region;
-use crate::repo::{self, Lab, Repo};
-use crate::{scanner, source};
+use crate::process;
 
 /// The command that runs a program with the learner's code of these labs, and with these known mistakes.
-pub(super) fn command(program: &Path, labs: &[u32], mistakes: &[String]) -> Command {
+pub(crate) fn command(program: &Path, labs: &[u32], mistakes: &[String]) -> Command {
     // The mistakes come last, so that they override the learner's bodies.
     let names: Vec<String> = labs.iter().map(|&lab| choice_name(lab)).chain(mistakes.to_vec()).collect();
     let mut command = process::command(program);
@@ -44,7 +43,7 @@ fn choice_name(lab: u32) -> String {
 
 /// Whether the reference bodies can run in the learner's files. They can if the learner has only added to the
 /// given code. A changed constant, for example, must not affect nodes that run the reference.
-pub(super) fn is_switchable(repo: &Repo, lab: &Lab) -> bool {
+pub(crate) fn is_switchable(repo: &Repo, lab: &Lab) -> bool {
     let (Ok(own), Ok(reference)) = (learners(repo, lab), copy::reference(&repo.path(&lab.solution))) else {
         return false;
     };
@@ -70,7 +69,7 @@ pub(super) fn is_switchable(repo: &Repo, lab: &Lab) -> bool {
 
 /// Writes the copy of a lab. Unless the copy `is_switched`, only the `wanted` mistakes are compiled in:
 /// others might need an import that the learner has removed.
-pub(super) fn copy(repo: &Repo, lab: &Lab, wanted: &[String], is_switched: bool) -> Result<()> {
+pub(crate) fn copy(repo: &Repo, lab: &Lab, wanted: &[String], is_switched: bool) -> Result<()> {
     let exercises = exercises::load(repo, lab)?;
     let solution = repo.path(&lab.solution);
     let (mut sources, reference) = (learners(repo, lab)?, copy::reference(&solution)?);
@@ -140,7 +139,7 @@ fn point_to_originals(lab: &Path, sources: &mut [Source]) {
 
 /// Lists the given code that the learner has changed in these labs, which may be why the nodes do not
 /// compile.
-pub(super) fn changes_to_given_code(repo: &Repo, labs: &[u32]) -> Result<String> {
+pub fn changes_to_given_code(repo: &Repo, labs: &[u32]) -> Result<String> {
     let mut text = String::new();
     for &id in labs {
         let lab = repo.lab(id)?;
@@ -168,7 +167,7 @@ fn strip(source: &mut Source) {
 }
 
 /// The exercises of a lab, and who has written their bodies.
-pub(super) fn authors(repo: &Repo, lab: &Lab) -> Result<Vec<(Exercise, Author)>> {
+pub fn authors(repo: &Repo, lab: &Lab) -> Result<Vec<(Exercise, Author)>> {
     let own = bodies(&learners(repo, lab)?);
     let author = |exercise: &Exercise| {
         let (id, is_unfixed) = (exercise.id.as_str(), is_unfixed(exercise, &own));
@@ -186,14 +185,14 @@ pub(super) fn authors(repo: &Repo, lab: &Lab) -> Result<Vec<(Exercise, Author)>>
 
 /// Who wrote the code that a node runs for an exercise.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Author {
+pub enum Author {
     Learner,
     Both,
     Reference,
 }
 
 /// The labs that a node can run, and in which the learner has written something.
-pub(super) fn begun(repo: &Repo) -> Result<Vec<u32>> {
+pub fn begun(repo: &Repo) -> Result<Vec<u32>> {
     let mut labs = Vec::new();
     for lab in repo.labs.iter().filter(|lab| lab.layer) {
         if authors(repo, lab)?.iter().any(|(_, author)| *author != Author::Reference) {
@@ -204,7 +203,7 @@ pub(super) fn begun(repo: &Repo) -> Result<Vec<u32>> {
 }
 
 /// Writes the reference as a lab's copy, ignoring the learner's code.
-pub(super) fn copy_reference(repo: &Repo, lab: &Lab) -> Result<()> {
+pub(crate) fn copy_reference(repo: &Repo, lab: &Lab) -> Result<()> {
     let solution = repo.path(&lab.solution);
     let sources = copy::reference(&solution)?;
     let choices = mistakes::choices(&solution, &sources)?;
@@ -265,7 +264,7 @@ fn is_unfixed(exercise: &Exercise, own: &BTreeMap<String, String>) -> bool {
 }
 
 /// Tells the learner who wrote which part of a lab, and where one of the `wanted` mistakes runs instead.
-pub(super) fn summary(repo: &Repo, lab: &Lab, wanted: &[String]) -> Result<Vec<String>> {
+pub(crate) fn summary(repo: &Repo, lab: &Lab, wanted: &[String]) -> Result<Vec<String>> {
     let authors = authors(repo, lab)?;
     let [whole, parts, missing] = [Author::Learner, Author::Both, Author::Reference].map(|wanted| {
         let exercises = authors.iter().filter(|(_, author)| *author == wanted);
@@ -298,7 +297,7 @@ pub(super) fn summary(repo: &Repo, lab: &Lab, wanted: &[String]) -> Result<Vec<S
 }
 
 /// Formats exercise IDs as `5.1, 5.3 to 5.8`.
-pub(super) fn listed(ids: &[(u32, u32)]) -> String {
+pub fn listed(ids: &[(u32, u32)]) -> String {
     let runs = ids.chunk_by(|one, next| (one.0, one.1 + 1) == *next);
     let text = |run: &[(u32, u32)]| match run {
         [(lab, first), .., (_, last)] if run.len() > 2 => format!("{lab}.{first} to {lab}.{last}"),
@@ -309,7 +308,7 @@ pub(super) fn listed(ids: &[(u32, u32)]) -> String {
 
 /// The cargo options that build nodes with the copies of these labs. The two large crates above the labs are
 /// built incrementally, because the learner waits for them after every change.
-pub(super) fn options<'a>(labs: impl Iterator<Item = &'a Lab>) -> Vec<String> {
+pub(crate) fn options<'a>(labs: impl Iterator<Item = &'a Lab>) -> Vec<String> {
     let of =
         |lab: &Lab| [format!("--features=server/mine,server/{}", lab.package()), Purpose::Nodes.option(lab)];
     let incremental = |package| format!("--config=profile.reader.package.{package}.incremental=true");

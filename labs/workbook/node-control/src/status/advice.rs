@@ -7,23 +7,26 @@ mod replication;
 #[cfg(test)]
 mod tests;
 
-use super::availability::{self, Availability, Refusal, Writes};
-use super::discovery::Subject;
-use super::node_status::{NodeStatus, Unavailable, clause, other_members};
-use super::section_servers::SectionServers;
-use super::shape::{Node, Plan};
-use super::status_table::StatusTable;
-use super::{client, cluster_view, pid_files, process, programs, sentinels};
-use crate::repo::Repo;
+use repository::repo::Repo;
 
-pub(super) const COPY: &str = "cargo workbook cluster copy";
-pub(super) const UP: &str = "cargo workbook cluster up";
+use super::availability::{self, Availability, Refusal, Writes};
+use super::node_status::{NodeStatus, Unavailable, clause, other_members};
+use super::table::StatusTable;
+use crate::client::{self, cluster_view};
+use crate::discovery::section_servers::SectionServers;
+use crate::discovery::{Subject, pid_files};
+use crate::lifecycle::sentinels;
+use crate::topology::{Node, Plan};
+use crate::{process, programs};
+
+pub(crate) const COPY: &str = "cargo workbook cluster copy";
+pub(crate) const UP: &str = "cargo workbook cluster up";
 
 /// How to restart a server that the reader has started, whose options `up` does not know.
 const BY_HAND: &str = "repeat your own command, in the same folder.";
 
 /// What other commands print instead of advice that depends on the state of all nodes.
-pub(super) const NEXT_STEP: &str = "For the next step: cargo workbook cluster status";
+pub(crate) const NEXT_STEP: &str = "For the next step: cargo workbook cluster status";
 
 const WAIT: &str = "The nodes may repair this soon: cargo workbook cluster status --watch";
 
@@ -35,7 +38,7 @@ enum Step {
 }
 
 /// The problems, each with the command that repairs it. Empty if all is well.
-pub(super) fn lines(
+pub(crate) fn lines(
     repo: &Repo,
     subject: &Subject,
     table: &StatusTable,
@@ -207,7 +210,7 @@ fn resume_silent(nodes: &[NodeStatus]) -> Option<String> {
 }
 
 /// How to resume those of these named processes that are suspended. `None` if none is.
-pub(super) fn resume<'a>(nodes: impl IntoIterator<Item = (&'a str, u32)>) -> Option<String> {
+pub(crate) fn resume<'a>(nodes: impl IntoIterator<Item = (&'a str, u32)>) -> Option<String> {
     let (names, pids): (Vec<_>, Vec<_>) =
         nodes.into_iter().filter(|(_, pid)| process::is_suspended(*pid)).unzip();
     if process::is_parent_suspended(*pids.first()?) {

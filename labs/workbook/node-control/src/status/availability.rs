@@ -9,20 +9,20 @@ use std::fmt;
 use ::client::cluster_nodes::NodeLine;
 use colored::Colorize;
 
-use super::client;
-use super::cluster_view::{self, SLOTS, View, slots};
 use super::node_status::{Answer, NodeStatus, Unavailable, clause, names, other_members};
+use crate::client;
+use crate::client::cluster_view::{self, SLOTS, View, slots};
 
 /// Whether the nodes accept writes.
 #[derive(Debug)]
-pub(super) struct Availability {
-    pub(super) writes: Writes,
+pub(crate) struct Availability {
+    pub(crate) writes: Writes,
     /// The rest of the sentence.
-    pub(super) detail: String,
+    pub(crate) detail: String,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Writes {
+pub(crate) enum Writes {
     Accepted,
     /// Several masters accept writes for the same keys.
     SplitBrain,
@@ -46,15 +46,15 @@ impl fmt::Display for Availability {
 
 /// A setting because of which a master refuses writes.
 #[derive(Debug)]
-pub(super) struct Refusal {
-    pub(super) port: u16,
+pub(crate) struct Refusal {
+    pub(crate) port: u16,
     reason: String,
     /// The arguments of `CONFIG SET` that turn the setting off.
-    pub(super) remedy: &'static str,
+    pub(crate) remedy: &'static str,
 }
 
 /// Asks each master whether one of its settings stops writes.
-pub(super) fn refusals(nodes: &[NodeStatus]) -> Vec<Refusal> {
+pub(crate) fn refusals(nodes: &[NodeStatus]) -> Vec<Refusal> {
     let refusal = |one: &NodeStatus| {
         let port = one.node.port;
         let info = client::ask(port, "INFO").ok()?;
@@ -84,7 +84,7 @@ pub(super) fn refusals(nodes: &[NodeStatus]) -> Vec<Refusal> {
 
 /// Judges the cluster if there is one, and otherwise the other data nodes. The nodes of `up` are
 /// `one_deployment`, whereas a section may run several independent masters.
-pub(super) fn judge(nodes: &[NodeStatus], refusals: &[Refusal], one_deployment: bool) -> Availability {
+pub(crate) fn judge(nodes: &[NodeStatus], refusals: &[Refusal], one_deployment: bool) -> Availability {
     let judge = Judge { nodes, refusals, one_deployment };
     let (writes, detail) = if nodes.iter().all(NodeStatus::is_unreachable) {
         (Writes::Refused, "no node answers".to_owned())
@@ -102,7 +102,7 @@ pub(super) fn judge(nodes: &[NodeStatus], refusals: &[Refusal], one_deployment: 
 }
 
 /// Damage to a cluster that neither a restart nor a failover repairs.
-pub(super) fn damage(nodes: &[NodeStatus]) -> Option<String> {
+pub(crate) fn damage(nodes: &[NodeStatus]) -> Option<String> {
     let alone =
         Vec::from_iter(nodes.iter().filter(|one| one.view().is_some_and(|view| view.rows.len() == 1)));
     if !alone.is_empty() {

@@ -9,11 +9,12 @@ use std::collections::BTreeMap;
 use ::client::cluster_nodes::NodeLine;
 use colored::{Color, ColoredString, Colorize};
 
-use super::cluster_view::{self, SLOTS, View};
 use super::node_status::{self, Answer, NodeStatus, Unavailable};
-use super::shape::Node;
-use super::status_table::{self, StatusTable, padded};
-use super::{client, replication_tree};
+use super::replication_tree;
+use super::table::{self, StatusTable, padded};
+use crate::client;
+use crate::client::cluster_view::{self, SLOTS, View};
+use crate::topology::Node;
 
 /// The width of the slot bar in characters. It is halved in a narrow terminal.
 const BAR: usize = 64;
@@ -45,7 +46,7 @@ impl Probe<'_> {
 }
 
 /// Queries all nodes in parallel, so that a hung node does not delay the others.
-pub(super) fn probe(nodes: &[Node], running: impl Fn(&Node) -> Option<u32> + Sync) -> StatusTable {
+pub(crate) fn probe(nodes: &[Node], running: impl Fn(&Node) -> Option<u32> + Sync) -> StatusTable {
     let ask = |node| {
         let pid = running(node);
         Probe { node, pid, view: node_status::ask(pid, || View::ask(node.port)) }
@@ -320,14 +321,14 @@ fn painted(text: &str, color: Option<Color>) -> String {
 }
 
 /// Pads the cells so that the columns line up. Each row starts with its tree branch.
-fn aligned(table: &[(&str, Cells, Vec<String>)]) -> Vec<status_table::Row> {
+fn aligned(table: &[(&str, Cells, Vec<String>)]) -> Vec<table::Row> {
     let width =
         |column: usize| table.iter().map(|(_, cells, _)| terminal::width(&cells[column])).max().unwrap_or(0);
     let row = |(branch, cells, brief): &(&str, Cells, Vec<String>)| {
         let [_, summary @ .., data, cluster, program]: Cells =
             std::array::from_fn(|at| padded(&cells[at], width(at)));
         let (branch, name) = (branch.to_string(), cells[0].clone());
-        status_table::Row {
+        table::Row {
             branch,
             name,
             summary: summary.join("  "),

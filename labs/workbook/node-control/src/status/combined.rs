@@ -1,15 +1,18 @@
 //! Combines what the data nodes, sentinels and cluster members of a plan report into one picture.
 
-use super::discovery::{self, Server, exited, node_on, pid_on};
+use repository::repo::Repo;
+
 use super::node_status::NodeStatus;
-use super::pid_files::running;
-use super::shape::{Node, Plan, watchers_and_data};
-use super::status_table::StatusTable;
-use super::{client, cluster_table, exercise_calls, partition, replication_tree, sentinel_table, storage};
-use crate::repo::Repo;
+use super::table::StatusTable;
+use super::{cluster_table, exercise_calls, replication_tree, sentinel_table};
+use crate::discovery::pid_files::running;
+use crate::discovery::{self, Server, exited, node_on, pid_on};
+use crate::lifecycle::storage;
+use crate::topology::{Node, Plan, watchers_and_data};
+use crate::{client, partition};
 
 /// The nodes and their replication topology, with the servers in scratch folders that have joined them.
-pub(super) fn state(repo: &Repo, plan: &Plan) -> StatusTable {
+pub fn state(repo: &Repo, plan: &Plan) -> StatusTable {
     let configured = |node: Node| Node { replica_of: storage::configured_master(repo, &node), ..node };
     let mut nodes = Vec::from_iter(plan.nodes().into_iter().map(configured));
     loop {
@@ -25,7 +28,7 @@ pub(super) fn state(repo: &Repo, plan: &Plan) -> StatusTable {
 }
 
 /// Draws cluster members, other data nodes and sentinels. `running` returns a node's process ID.
-pub(super) fn probe(nodes: &[Node], running: impl Fn(&Node) -> Option<u32> + Sync) -> StatusTable {
+pub(crate) fn probe(nodes: &[Node], running: impl Fn(&Node) -> Option<u32> + Sync) -> StatusTable {
     let (members, others): (Vec<_>, Vec<_>) = nodes.iter().cloned().partition(|node| node.in_cluster);
     let (watchers, data) = watchers_and_data(&others);
     let mut table =
@@ -36,9 +39,9 @@ pub(super) fn probe(nodes: &[Node], running: impl Fn(&Node) -> Option<u32> + Syn
 }
 
 /// Why it matters that another program listens on the port of a node that is down.
-pub(super) const STRAY_CONNECTIONS: &str = "Clients and nodes that connect there may wait for a timeout.";
+pub(crate) const STRAY_CONNECTIONS: &str = "Clients and nodes that connect there may wait for a timeout.";
 
-pub(super) fn other_listener(node: &Node) -> String {
+pub(crate) fn other_listener(node: &Node) -> String {
     format!("another program accepts connections on port {}", node.port)
 }
 
@@ -57,7 +60,7 @@ fn port_conflicts(repo: &Repo, nodes: &[NodeStatus]) -> StatusTable {
 }
 
 /// The complete status: the topology, port conflicts, the learner's code, and any partition.
-pub(super) fn table(repo: &Repo, plan: &Plan) -> StatusTable {
+pub(crate) fn table(repo: &Repo, plan: &Plan) -> StatusTable {
     let nodes = plan.nodes();
     let mut table = state(repo, plan);
     table.extend(port_conflicts(repo, &table.observations));

@@ -5,19 +5,19 @@ use std::collections::BTreeSet;
 use std::fs;
 
 use colored::Colorize;
+use repository::exercises;
+use repository::repo::Repo;
 
-use super::client;
-use super::folders::log_path;
-use super::shape::Node;
-use super::status_table::StatusTable;
-use crate::exercises;
-use crate::repo::Repo;
+use super::table::StatusTable;
+use crate::client;
+use crate::folders::log_path;
+use crate::topology::Node;
 
 /// The line above the nodes' lines in the status.
 const HEADING: &str = "Your code has run in:";
 
 /// One line for each node that has run the learner's code, with the number of calls per exercise.
-pub(super) fn probe(nodes: &[Node], running: impl Fn(&Node) -> Option<u32>) -> StatusTable {
+pub(crate) fn probe(nodes: &[Node], running: impl Fn(&Node) -> Option<u32>) -> StatusTable {
     let with_layers = nodes.iter().filter(|node| !node.mine.is_empty() && running(node).is_some());
     let answers =
         with_layers.map(|node| (node, client::ask(node.port, "INFO exercises").unwrap_or_default()));
@@ -44,7 +44,7 @@ fn draw<'a>(answers: impl Iterator<Item = (&'a Node, String)>, width: usize) -> 
 }
 
 /// Reduces what [`probe`] added to a status to one note, so that the lists leave room for a failover.
-pub(super) fn summarise(mut table: StatusTable) -> StatusTable {
+pub(crate) fn summarise(mut table: StatusTable) -> StatusTable {
     if let Some(heading) = table.notes.iter().position(|note| note == HEADING) {
         let nodes = table.notes[heading + 1..].iter().take_while(|note| note.contains('×')).count();
         let plural = if nodes == 1 { "" } else { "s" };
@@ -57,21 +57,21 @@ pub(super) fn summarise(mut table: StatusTable) -> StatusTable {
 }
 
 /// The learner's exercises that have run in a node since it started, each with its number of calls.
-pub(super) fn calls(node: &Node) -> Vec<((u32, u32), u64)> {
+pub fn calls(node: &Node) -> Vec<((u32, u32), u64)> {
     parse(&client::ask(node.port, "INFO exercises").unwrap_or_default())
 }
 
 /// A log line that credits the learner's code. Credits sort by time.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Credit {
+pub struct Credit {
     when: String,
-    pub(super) node: String,
-    pub(super) message: String,
+    pub node: String,
+    pub message: String,
 }
 
 impl Credit {
     /// Parses a line such as `8466:X 23 Dec 2026 00:50:31.149 # +sdown …, judged by your code (4.5)`.
-    pub(super) fn parse(node: &str, line: &str) -> Option<Credit> {
+    pub fn parse(node: &str, line: &str) -> Option<Credit> {
         let (head, message) = line.split_once(['#', '*'])?;
         let (_, when) = head.split_once(' ')?;
         let [when, node, message] = [when, node, message].map(|text| text.trim().to_owned());
@@ -79,20 +79,20 @@ impl Credit {
     }
 
     /// All exercises that the line names.
-    pub(super) fn exercises(&self) -> impl Iterator<Item = (u32, u32)> {
+    pub fn exercises(&self) -> impl Iterator<Item = (u32, u32)> {
         let credits = self.message.split("by your code (").skip(1).filter_map(|rest| rest.split_once(')'));
         credits.map(|(id, _)| exercises::number(id))
     }
 
     /// The exercises that made the logged decision. Empty if the line only reports an exercise's first call.
-    pub(super) fn deciders(&self) -> impl Iterator<Item = (u32, u32)> {
+    pub fn deciders(&self) -> impl Iterator<Item = (u32, u32)> {
         let credits = self.message.split("by your code (").skip(1).filter_map(|rest| rest.split_once(')'));
         credits.filter(|(_, rest)| *rest != ", for the first time").map(|(id, _)| exercises::number(id))
     }
 }
 
 /// All credits in the logs of these nodes.
-pub(super) fn logged(repo: &Repo, nodes: &[Node]) -> BTreeSet<Credit> {
+pub fn logged(repo: &Repo, nodes: &[Node]) -> BTreeSet<Credit> {
     let of = |node: &Node| {
         let log = fs::read_to_string(log_path(repo, node)).unwrap_or_default();
         log.lines().filter_map(|line| Credit::parse(&node.name, line)).collect::<Vec<_>>()
@@ -112,7 +112,7 @@ fn parse(info: &str) -> Vec<((u32, u32), u64)> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::nodes::shape::{Plan, Shape};
+    use crate::topology::{Plan, Shape};
 
     #[test]
     fn the_summary_replaces_the_credit_and_keeps_the_rest_of_the_status() {

@@ -2,19 +2,19 @@
 
 use ::client::cluster_nodes::NodeLine;
 
-use super::cluster_view::View;
-use super::shape::Node;
-use super::{client, process};
+use crate::client::cluster_view::View;
+use crate::topology::Node;
+use crate::{client, process};
 
 /// A node at one moment.
 #[derive(Debug)]
-pub(super) struct NodeStatus {
-    pub(super) node: Node,
-    pub(super) answer: Result<Answer, Unavailable>,
+pub(crate) struct NodeStatus {
+    pub(crate) node: Node,
+    pub(crate) answer: Result<Answer, Unavailable>,
 }
 
 #[derive(Debug)]
-pub(super) enum Answer {
+pub(crate) enum Answer {
     /// The `INFO` of a data node outside a cluster.
     Data(String),
     Member(View),
@@ -24,7 +24,7 @@ pub(super) enum Answer {
 
 /// Why a node's state is unknown.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(super) enum Unavailable {
+pub(crate) enum Unavailable {
     Down,
     /// This process is running or suspended, but has not answered in time.
     Silent(u32),
@@ -35,7 +35,7 @@ pub(super) enum Unavailable {
 
 impl Unavailable {
     /// The state in the node's row.
-    pub(super) fn label(&self) -> &'static str {
+    pub(crate) fn label(&self) -> &'static str {
         match self {
             Unavailable::Down => "down",
             Unavailable::Silent(_) => "does not answer",
@@ -46,7 +46,7 @@ impl Unavailable {
 }
 
 /// Runs a query if the node has a process. Otherwise a reply on its port would be another server's.
-pub(super) fn ask<T>(pid: Option<u32>, query: impl FnOnce() -> anyhow::Result<T>) -> Result<T, Unavailable> {
+pub(crate) fn ask<T>(pid: Option<u32>, query: impl FnOnce() -> anyhow::Result<T>) -> Result<T, Unavailable> {
     let pid = pid.ok_or(Unavailable::Down)?;
     query().map_err(|error| match error.downcast_ref::<client::ErrorReply>() {
         Some(reply) if reply.code() == "NOAUTH" => Unavailable::Password,
@@ -57,7 +57,7 @@ pub(super) fn ask<T>(pid: Option<u32>, query: impl FnOnce() -> anyhow::Result<T>
 }
 
 impl NodeStatus {
-    pub(super) fn view(&self) -> Option<&View> {
+    pub(crate) fn view(&self) -> Option<&View> {
         if let Ok(Answer::Member(view)) = &self.answer { Some(view) } else { None }
     }
 
@@ -69,38 +69,38 @@ impl NodeStatus {
         }
     }
 
-    pub(super) fn field(&self, name: &str) -> Option<&str> {
+    pub(crate) fn field(&self, name: &str) -> Option<&str> {
         client::field(self.info()?, name)
     }
 
-    pub(super) fn number(&self, name: &str) -> Option<u64> {
+    pub(crate) fn number(&self, name: &str) -> Option<u64> {
         self.field(name)?.parse().ok()
     }
 
     /// The role in the node's `INFO`: `master` or `slave`.
-    pub(super) fn role(&self) -> Option<&str> {
+    pub(crate) fn role(&self) -> Option<&str> {
         self.field("role")
     }
 
-    pub(super) fn master_port(&self) -> Option<u16> {
+    pub(crate) fn master_port(&self) -> Option<u16> {
         self.field("master_port")?.parse().ok()
     }
 
     /// Whether this is a replica that is connected to its master.
-    pub(super) fn is_linked(&self) -> bool {
+    pub(crate) fn is_linked(&self) -> bool {
         self.field("master_link_status") == Some("up")
     }
 
-    pub(super) fn offset(&self) -> Option<u64> {
+    pub(crate) fn offset(&self) -> Option<u64> {
         self.number("master_repl_offset")
     }
 
-    pub(super) fn keys(&self) -> Option<u64> {
+    pub(crate) fn keys(&self) -> Option<u64> {
         self.view().map(|view| view.keys).or_else(|| self.info().map(client::keys))
     }
 
     /// The ports of the node's master, replicas and fellow members, or that of a sentinel's master.
-    pub(super) fn peers(&self) -> impl Iterator<Item = u16> {
+    pub(crate) fn peers(&self) -> impl Iterator<Item = u16> {
         let members = self.view().into_iter().flat_map(|view| &view.rows).map(|row| row.port);
         let master = self.master_port().or(self.configuration().map(|(_, port)| port));
         members.chain(master).chain(self.replicas())
@@ -111,16 +111,16 @@ impl NodeStatus {
         client::replicas(self.info().unwrap_or_default())
     }
 
-    pub(super) fn is_down(&self) -> bool {
+    pub(crate) fn is_down(&self) -> bool {
         matches!(self.answer, Err(Unavailable::Down))
     }
 
-    pub(super) fn is_master(&self) -> bool {
+    pub(crate) fn is_master(&self) -> bool {
         self.role() == Some("master")
     }
 
     /// For a sentinel, the epoch of its configuration and the port of its master.
-    pub(super) fn configuration(&self) -> Option<(u64, u16)> {
+    pub(crate) fn configuration(&self) -> Option<(u64, u16)> {
         let Ok(Answer::Sentinel(fields)) = &self.answer else { return None };
         Some((
             client::value(fields, "config-epoch")?.parse().ok()?,
@@ -129,18 +129,18 @@ impl NodeStatus {
     }
 
     /// Whether clients get no reply at all.
-    pub(super) fn is_unreachable(&self) -> bool {
+    pub(crate) fn is_unreachable(&self) -> bool {
         matches!(self.answer, Err(Unavailable::Down | Unavailable::Silent(_)))
     }
 }
 
 /// The nodes' names, separated by commas.
-pub(super) fn names(nodes: &[&NodeStatus]) -> String {
+pub(crate) fn names(nodes: &[&NodeStatus]) -> String {
     Vec::from_iter(nodes.iter().map(|one| one.node.name.as_str())).join(", ")
 }
 
 /// The nodes' names, followed by the singular or plural form of a verb.
-pub(super) fn clause(nodes: &[&NodeStatus], singular: &str, plural: &str) -> String {
+pub(crate) fn clause(nodes: &[&NodeStatus], singular: &str, plural: &str) -> String {
     format!("{} {}", names(nodes), if nodes.len() == 1 { singular } else { plural })
 }
 

@@ -6,10 +6,10 @@ use std::iter;
 
 use colored::Colorize;
 
-use super::client;
 use super::node_status::{self, Answer, NodeStatus, Unavailable};
-use super::shape::Node;
-use super::status_table::{Row, StatusTable};
+use super::table::{Row, StatusTable};
+use crate::client;
+use crate::topology::Node;
 
 /// A node, and its `INFO` if it answers.
 struct Probe<'n> {
@@ -46,7 +46,7 @@ impl Probe<'_> {
 }
 
 /// One row for each node, below its master. `running` returns a node's process ID.
-pub(super) fn probe(nodes: &[Node], running: impl Fn(&Node) -> Option<u32>) -> StatusTable {
+pub(crate) fn probe(nodes: &[Node], running: impl Fn(&Node) -> Option<u32>) -> StatusTable {
     const QUESTIONS: [&str; 2] = ["INFO replication", "INFO keyspace"];
     let info = |node: &Node| Ok(client::ask_all(node.port, QUESTIONS)?.concat());
     let probe = |node| {
@@ -64,7 +64,7 @@ pub(super) fn probe(nodes: &[Node], running: impl Fn(&Node) -> Option<u32>) -> S
 /// moments, so under write load a replica that answers later appears to be ahead of its master.
 ///
 /// `reply` returns a probe's port and its `INFO replication`.
-pub(super) fn refresh_masters<P>(
+pub(crate) fn refresh_masters<P>(
     probes: &mut [P],
     reply: impl Fn(&P) -> (u16, Option<&str>),
     ask_again: impl Fn(&P) -> P,
@@ -141,19 +141,19 @@ impl ReplicationTree<'_> {
 }
 
 /// The row of a node that is not in a cluster.
-pub(super) fn row(branch: &str, node: &Node, pid: Option<u32>, brief: Vec<String>) -> Row {
+pub(crate) fn row(branch: &str, node: &Node, pid: Option<u32>, brief: Vec<String>) -> Row {
     let process = pid.map(|pid| format!("  (process {pid})")).unwrap_or_default();
     let details = vec![brief.join(", ") + &process];
     let summary = format!("127.0.0.1:{}  {:<12}", node.port, node.program());
     Row { branch: branch.to_string(), name: node.name.bold().to_string(), summary, details, brief }
 }
 
-pub(super) fn count_keys(keys: u64) -> String {
+pub(crate) fn count_keys(keys: u64) -> String {
     if keys == 1 { "1 key".to_owned() } else { format!("{keys} keys") }
 }
 
 /// How a replica's offset relates to its master's.
-pub(super) fn compare_offsets(replica: u64, master: u64) -> String {
+pub(crate) fn compare_offsets(replica: u64, master: u64) -> String {
     match replica.cmp(&master) {
         Ordering::Less => format!("{} bytes behind", master - replica),
         Ordering::Equal => "in sync".to_string(),
@@ -190,8 +190,8 @@ fn describe(one: &Probe<'_>, master: Option<&Probe<'_>>, top: Option<u64>) -> Ve
 
 #[cfg(test)]
 mod tests {
-    use super::super::shape::{Plan, Shape};
     use super::*;
+    use crate::topology::{Plan, Shape};
 
     fn replica(of: u16, offset: u64) -> Option<String> {
         Some(format!(

@@ -4,12 +4,12 @@ use std::fs;
 
 use colored::Colorize;
 
-use super::client::{self, first_master};
 use super::node_status::{self, Answer, NodeStatus};
 use super::replication_tree;
-use super::sentinels::WATCHED;
-use super::shape::Node;
-use super::status_table::StatusTable;
+use super::table::StatusTable;
+use crate::client::{self, first_master};
+use crate::lifecycle::sentinels::WATCHED;
+use crate::topology::Node;
 
 /// One row for each sentinel: the master that it monitors, and that master's state.
 pub(crate) fn probe(

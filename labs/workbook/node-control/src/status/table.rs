@@ -5,47 +5,47 @@ use super::node_status::NodeStatus;
 
 /// The nodes at one moment.
 #[derive(Debug, Default)]
-pub(crate) struct StatusTable {
+pub struct StatusTable {
     /// The lines above the rows.
-    pub(super) headline: Vec<String>,
-    pub(super) rows: Vec<Row>,
+    pub(crate) headline: Vec<String>,
+    pub(crate) rows: Vec<Row>,
     /// The lines below the rows.
-    pub(super) notes: Vec<String>,
+    pub(crate) notes: Vec<String>,
     /// Whether another program listens on the port of a node that is down.
-    pub(super) has_port_conflict: bool,
-    pub(super) observations: Vec<NodeStatus>,
+    pub(crate) has_port_conflict: bool,
+    pub(crate) observations: Vec<NodeStatus>,
 }
 
 /// One node, or the column headings. Texts may have colours.
 #[derive(Debug, Default)]
-pub(super) struct Row {
+pub(crate) struct Row {
     /// The tree branch before the name: `│  └─ `.
-    pub(super) branch: String,
+    pub(crate) branch: String,
     /// The node's name, or empty in the heading row.
-    pub(super) name: String,
+    pub(crate) name: String,
     /// The columns that always stay on the name's line.
-    pub(super) summary: String,
+    pub(crate) summary: String,
     /// The columns that move below the name in a narrow terminal. They must be clear without headings.
-    pub(super) details: Vec<String>,
+    pub(crate) details: Vec<String>,
     /// The phrases that replace the details in a short terminal, the most important first.
-    pub(super) brief: Vec<String>,
+    pub(crate) brief: Vec<String>,
 }
 
 impl StatusTable {
     /// Adds the nodes and notes of another picture.
-    pub(super) fn extend(&mut self, more: StatusTable) {
+    pub(crate) fn extend(&mut self, more: StatusTable) {
         self.rows.extend(more.rows);
         self.notes.extend(more.notes);
         self.has_port_conflict |= more.has_port_conflict;
         self.observations.extend(more.observations);
     }
 
-    pub(super) fn print(&self) {
+    pub(crate) fn print(&self) {
         println!("{}", self.lines(terminal::columns()).join("\n"));
     }
 
     /// The lines for a terminal of this width. In a pipe (`None`), each node has one line, for `grep`.
-    pub(super) fn lines(&self, columns: Option<usize>) -> Vec<String> {
+    pub fn lines(&self, columns: Option<usize>) -> Vec<String> {
         let heads = self.heads();
         let indent = widest(&heads);
         let whole = |(row, head): (&Row, &String)| {
@@ -65,7 +65,7 @@ impl StatusTable {
     }
 
     /// Like [`StatusTable::lines`], but each node gets its first phrase, and as many more as fit on its line.
-    pub(super) fn compact_lines(&self, columns: usize) -> Vec<String> {
+    pub(crate) fn compact_lines(&self, columns: usize) -> Vec<String> {
         let heads = self.heads();
         let shorten = |(row, head): (&Row, &String)| {
             let mut line = padded(head, widest(&heads)) + row.brief.first().map_or("", String::as_str);
@@ -123,6 +123,6 @@ fn widest(texts: &[String]) -> usize {
 }
 
 /// Pads the text to `columns`. Unlike `format!`, this ignores colour codes.
-pub(super) fn padded(text: &str, columns: usize) -> String {
+pub(crate) fn padded(text: &str, columns: usize) -> String {
     format!("{text}{}", " ".repeat(columns.saturating_sub(terminal::width(text))))
 }

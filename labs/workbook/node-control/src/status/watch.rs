@@ -5,12 +5,12 @@ use std::sync::mpsc;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
+use repository::repo::Repo;
 use terminal::say;
 
 use super::exercise_calls;
-use super::log::Follower;
-use super::status_table::StatusTable;
-use crate::repo::Repo;
+use super::table::StatusTable;
+use crate::logs::Follower;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
@@ -20,7 +20,7 @@ const MIN_CHANGES: usize = 3;
 
 /// Polls until Ctrl-C. In a terminal, redraws the status in place, and prints all changes at the end. In a
 /// pipe, prints the status once, followed by the changes.
-pub(super) fn watch(repo: &Repo, mut logs: Follower, mut probe: impl FnMut() -> StatusTable) -> Result<()> {
+pub(crate) fn watch(repo: &Repo, mut logs: Follower, mut probe: impl FnMut() -> StatusTable) -> Result<()> {
     let mut probe = || exercise_calls::summarise(probe());
     let (stop, stopped) = mpsc::channel();
     ctrlc::set_handler(move || {
@@ -111,8 +111,8 @@ impl Drop for Screen {
 
 #[cfg(test)]
 mod tests {
-    use super::super::status_table::Row;
     use super::*;
+    use crate::status::table::Row;
 
     #[test]
     fn a_short_terminal_shows_the_first_rows_and_the_latest_changes() {

@@ -1,35 +1,35 @@
 //! One node of a plan: its ports, its initial role, and the code that it runs.
 
 use anyhow::Result;
+use repository::repo::Repo;
 
+use super::without::Without;
 use super::{BUS_PORT_OFFSET, listed};
-use crate::nodes::without::Without;
-use crate::repo::Repo;
 
 /// A node and how it is started.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
-pub(crate) struct Node {
-    pub(crate) name: String,
+pub struct Node {
+    pub name: String,
     /// The offset of this node's port from the first node's port.
-    pub(crate) number: u16,
-    pub(crate) port: u16,
+    pub number: u16,
+    pub port: u16,
     /// For a replica, the port of its master.
-    pub(crate) replica_of: Option<u16>,
+    pub replica_of: Option<u16>,
     /// For a sentinel, the port of the master that it monitors.
-    pub(crate) watches: Option<u16>,
-    pub(crate) in_cluster: bool,
+    pub watches: Option<u16>,
+    pub in_cluster: bool,
     /// For a data node, whether it has an AOF and a configuration file.
-    pub(crate) is_durable: bool,
+    pub is_durable: bool,
     /// Whether the node is a real `redis-server`.
-    pub(crate) is_redis: bool,
+    pub is_redis: bool,
     /// The labs for which the node runs the learner's code.
-    pub(crate) mine: Vec<u32>,
+    pub mine: Vec<u32>,
     /// The promise that the node breaks. A riddle sets this for all nodes, so that they look alike.
-    pub(crate) without: Option<Without>,
+    pub without: Option<Without>,
     /// Whether the node runs the ordinary build, which has neither the learner's code nor known mistakes.
-    pub(crate) is_plain: bool,
+    pub is_plain: bool,
     /// For a server in a scratch folder, the name of its program. It is empty once the process has exited.
-    pub(crate) process_name: Option<String>,
+    pub process_name: Option<String>,
 }
 
 impl Node {
@@ -63,12 +63,12 @@ impl Node {
     }
 
     /// The node's client port and, in a cluster, its bus port.
-    pub(crate) fn ports(&self) -> Vec<u16> {
+    pub fn ports(&self) -> Vec<u16> {
         let bus = self.in_cluster.then_some(self.port + BUS_PORT_OFFSET);
         [self.port].into_iter().chain(bus).collect()
     }
 }
 
-pub(crate) fn watchers_and_data(nodes: &[Node]) -> (Vec<Node>, Vec<Node>) {
+pub fn watchers_and_data(nodes: &[Node]) -> (Vec<Node>, Vec<Node>) {
     nodes.iter().cloned().partition(|node| node.watches.is_some())
 }

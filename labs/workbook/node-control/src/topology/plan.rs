@@ -5,31 +5,31 @@ use std::path::PathBuf;
 
 use anyhow::{Context, Result};
 use clap::ValueEnum;
+use repository::repo::{self, Repo};
 use serde::{Deserialize, Serialize};
 
+use super::without::Without;
 use super::{FIRST_PORT, Node, Shape, listed};
-use crate::nodes::folders::nodes_folder;
-use crate::nodes::without::Without;
-use crate::repo::{self, Repo};
+use crate::folders::nodes_folder;
 
 /// The nodes that `cluster up` was asked to run.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct Plan {
-    pub(crate) shape: Shape,
-    pub(crate) with_redis: bool,
+pub struct Plan {
+    pub shape: Shape,
+    pub with_redis: bool,
     /// The number of the one node that is a real redis-server in `drill all`.
-    pub(crate) redis_node: Option<u16>,
+    pub redis_node: Option<u16>,
     /// The labs for which the nodes run the learner's code.
-    pub(crate) mine: Vec<u32>,
+    pub mine: Vec<u32>,
     /// The promise that is removed.
-    pub(crate) without: Option<Without>,
+    pub without: Option<Without>,
     /// The numbers of the nodes to which `mine` and `without` apply. Empty means all of our nodes.
-    pub(crate) mine_in: Vec<u16>,
+    pub mine_in: Vec<u16>,
     /// The node numbers on each side of the partition. Empty if there is no partition.
-    pub(crate) partition: Vec<Vec<u16>>,
+    pub partition: Vec<Vec<u16>>,
     /// The first node's port.
-    pub(crate) port: u16,
+    pub port: u16,
 }
 
 impl Default for Plan {
@@ -49,7 +49,7 @@ impl Default for Plan {
 
 impl Plan {
     /// A description such as "a tree with redis-server".
-    pub(crate) fn describe(&self) -> String {
+    pub fn describe(&self) -> String {
         let mut text = format!("a {}", self.shape.label());
         if self.with_redis || self.redis_node.is_some() {
             text += " with redis-server";
@@ -92,7 +92,7 @@ impl Plan {
     }
 
     /// Finds a node by name, number or port. The error lists the nodes.
-    pub(crate) fn find(&self, name: &str) -> Result<Node> {
+    pub fn find(&self, name: &str) -> Result<Node> {
         let nodes = self.nodes();
         // No cluster node is named "master", but the first one starts as a master.
         let number = if name == "master" { Some(0) } else { name.parse().ok() };
@@ -105,7 +105,7 @@ impl Plan {
     }
 
     /// The nodes, each listed after its master.
-    pub(crate) fn nodes(&self) -> Vec<Node> {
+    pub fn nodes(&self) -> Vec<Node> {
         let masters = self.shape.masters();
         let name = |number: u16| match number {
             0 => "master".to_string(),
@@ -147,11 +147,11 @@ impl Plan {
     }
 
     /// The plan of the last `up`, unless `down` has deleted it.
-    pub(crate) fn load(repo: &Repo) -> Option<Plan> {
+    pub fn load(repo: &Repo) -> Option<Plan> {
         toml::from_str(&fs::read_to_string(path(repo)).ok()?).ok()
     }
 
-    pub(crate) fn save(&self, repo: &Repo) -> Result<()> {
+    pub fn save(&self, repo: &Repo) -> Result<()> {
         let text = toml::to_string(self).context("cannot save the shape")?;
         Ok(repo::write(&path(repo), &text)?)
     }

@@ -5,16 +5,16 @@ use std::path::PathBuf;
 
 use anyhow::{Result, ensure};
 use core_types::Rng;
+use repository::repo::Repo;
 use serde::{Deserialize, Serialize};
 
-use super::folders::nodes_folder;
-use super::shape::{FIRST_PORT, Plan, first_port};
 use super::without::{self, Missing, Without};
-use crate::repo::Repo;
+use super::{FIRST_PORT, Plan, first_port};
+use crate::folders::nodes_folder;
 
 /// One riddle. Its chapter and number determine the answer.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(crate) struct Riddle {
+pub struct Riddle {
     pub(crate) chapter: u32,
     pub(crate) number: u32,
 }

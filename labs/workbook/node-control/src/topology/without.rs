@@ -1,18 +1,18 @@
-//! `--without`: nodes that break a promise. They are built by [`super::mine`], and started with the names of
-//! the known mistakes that remove the promise.
+//! `--without`: nodes that break a promise. They are built by [`crate::programs::mine`], and started with
+//! the names of the known mistakes that remove the promise.
 
 use std::fs;
 
 use anyhow::{Context, Result, bail};
 use lessons::promises::{self, Promise};
 use lessons::terminal_experiments::{self, Recipe, TerminalExperiment};
+use repository::exercises;
+use repository::repo::Repo;
 use serde::{Deserialize, Serialize};
 use terminal::say;
 
-use super::riddles::Riddle;
-use super::shape::Shape;
-use crate::exercises;
-use crate::repo::Repo;
+use super::Shape;
+use super::riddle::Riddle;
 
 /// The exercises whose code does not run in a node, and where it runs instead.
 const OUTSIDE: [(&[&str], &str); 3] = [
@@ -22,14 +22,14 @@ const OUTSIDE: [(&[&str], &str); 3] = [
 ];
 
 /// Where an exercise's code runs, if not in a node.
-pub(super) fn runs_outside(exercise: &str) -> Option<&'static str> {
+pub fn runs_outside(exercise: &str) -> Option<&'static str> {
     OUTSIDE.iter().find(|(exercises, _)| exercises.contains(&exercise)).map(|(_, keeper)| *keeper)
 }
 
 /// The removed promise, as stored while the nodes run.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub(crate) enum Without {
+pub enum Without {
     Promise {
         chapter: u32,
         name: String,
@@ -39,7 +39,7 @@ pub(crate) enum Without {
 }
 
 impl Without {
-    pub(super) fn load(&self, repo: &Repo) -> Result<Missing> {
+    pub(crate) fn load(&self, repo: &Repo) -> Result<Missing> {
         match self {
             Without::Riddle(riddle) => riddle.answer(repo),
             Without::Promise { chapter, name } => {
@@ -54,7 +54,7 @@ impl Without {
     }
 
     /// A description such as `without the promise "a majority of all" (chapter 5)`.
-    pub(super) fn describe(&self) -> String {
+    pub(crate) fn describe(&self) -> String {
         match self {
             Without::Promise { chapter, name } => {
                 format!("without the promise \"{name}\" (chapter {chapter})")
@@ -66,47 +66,47 @@ impl Without {
 
 /// A promise, with everything needed to remove it from real processes.
 pub(crate) struct Missing {
-    pub(super) chapter: u32,
-    pub(super) promise: Promise,
+    pub(crate) chapter: u32,
+    pub(crate) promise: Promise,
     /// The promise's experiment that has a recipe.
     pub(crate) experiment: Option<TerminalExperiment>,
 }
 
 impl Missing {
-    pub(super) fn recipe(&self) -> Option<&Recipe> {
+    pub(crate) fn recipe(&self) -> Option<&Recipe> {
         self.experiment.as_ref()?.recipe.as_ref()
     }
 
     /// The known mistakes that remove the promise.
-    pub(super) fn mistakes(&self) -> &[String] {
+    pub(crate) fn mistakes(&self) -> &[String] {
         let own = self.recipe().and_then(|recipe| recipe.mistakes.as_ref());
         own.unwrap_or(&self.promise.mistakes)
     }
 
     /// The numbers of the nodes that break the promise by default. Empty means all nodes.
-    pub(super) fn nodes(&self) -> Vec<u16> {
+    pub(crate) fn nodes(&self) -> Vec<u16> {
         self.recipe().and_then(|recipe| recipe.nodes.clone()).unwrap_or_default()
     }
 
     /// Whether this is the promise's name or ID, ignoring case and punctuation.
-    pub(super) fn is_called(&self, name: &str) -> bool {
+    pub(crate) fn is_called(&self, name: &str) -> bool {
         let normalise = |text: &str| text.to_lowercase().replace(|ch: char| !ch.is_alphanumeric(), "");
         [&self.promise.name, &self.promise.id].iter().any(|own| normalise(own) == normalise(name))
     }
 
     /// The promise's name, without characters that are special inside a shell's double quotes.
-    pub(super) fn name(&self) -> String {
+    pub(crate) fn name(&self) -> String {
         self.promise.name.replace(['`', '"'], "")
     }
 
     /// The link to the book's run without the promise.
-    pub(super) fn address(&self, repo: &Repo) -> Result<String> {
+    pub(crate) fn address(&self, repo: &Repo) -> Result<String> {
         exercises::address_without(repo, repo.lab(self.chapter)?, &self.promise.id)
     }
 
     /// The link to the section whose terminal block removes this promise, if the chapter has one. It is read
     /// from the page, so that no second list has to be kept in step with the blocks.
-    pub(super) fn section(&self, repo: &Repo) -> Result<Option<String>> {
+    pub(crate) fn section(&self, repo: &Repo) -> Result<Option<String>> {
         let address = self.address(repo)?;
         let (page, _) = address.split_once('#').unwrap_or_default();
         let source = repo.path("book/src").join(page).with_extension("md");
@@ -144,7 +144,7 @@ fn removed_promise(line: &str) -> Option<&str> {
 }
 
 /// All promises of a chapter, in the order of its table.
-pub(super) fn of_chapter(repo: &Repo, chapter: u32) -> Result<Vec<Missing>> {
+pub(crate) fn of_chapter(repo: &Repo, chapter: u32) -> Result<Vec<Missing>> {
     let mut experiments = terminal_experiments::load(&repo.root, chapter)?.all;
     experiments.retain(|experiment| experiment.recipe.is_some());
     let complete = |promise: Promise| {
@@ -160,7 +160,7 @@ fn all(repo: &Repo) -> Result<Vec<Missing>> {
 }
 
 /// Finds a promise by name. If two chapters have it, chooses by `shape`, then by `mine`, then by book order.
-pub(super) fn find(repo: &Repo, name: &str, shape: Option<Shape>, mine: &[u32]) -> Result<Missing> {
+pub(crate) fn find(repo: &Repo, name: &str, shape: Option<Shape>, mine: &[u32]) -> Result<Missing> {
     let (named, others): (Vec<_>, Vec<_>) =
         all(repo)?.into_iter().partition(|missing| missing.is_called(name));
     let fits = |missing: &Missing| shape.is_none_or(|shape| shape.runs(missing.chapter));
@@ -200,7 +200,7 @@ fn unknown<'a>(typed: &str, all: impl Iterator<Item = &'a Missing>) -> String {
 }
 
 /// Strips emphasis and link targets from a sentence of Markdown.
-pub(crate) fn plain(markdown: &str) -> String {
+pub fn plain(markdown: &str) -> String {
     let mut parts = markdown.split("](");
     let first = parts.next().unwrap_or_default();
     let rest: String = parts.map(|part| part.split_once(')').map_or(part, |(_, text)| text)).collect();

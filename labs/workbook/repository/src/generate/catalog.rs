@@ -34,20 +34,20 @@ fn promises(repo: &Repo, lab: &Lab, exercises: &[Exercise]) -> Result<BTreeMap<S
 
 /// How a known mistake fails. See the fields of [`Mistake`].
 #[derive(Clone, Default, PartialEq)]
-pub(crate) struct Failure {
-    pub(crate) fingerprint: String,
-    pub(crate) run: Option<String>,
+pub struct Failure {
+    pub fingerprint: String,
+    pub run: Option<String>,
 }
 
 /// The recorded failure of a mistake, or an empty one.
-pub(crate) fn failure(catalog: &Catalog, id: &str, mistake: &str) -> Failure {
+pub fn failure(catalog: &Catalog, id: &str, mistake: &str) -> Failure {
     let known =
         catalog.exercise(id).and_then(|entry| entry.mistakes.iter().find(|known| known.name == mistake));
     known.cloned().map(|Mistake { fingerprint, run, .. }| Failure { fingerprint, run }).unwrap_or_default()
 }
 
 /// Reads a lab's catalog. A missing file counts as empty.
-pub(crate) fn read(repo: &Repo, lab: &Lab) -> Result<Catalog> {
+pub fn read(repo: &Repo, lab: &Lab) -> Result<Catalog> {
     let path = repo.path(lab.suite()).join("catalog.json");
     if !path.exists() {
         return Ok(Catalog::default());
@@ -56,13 +56,13 @@ pub(crate) fn read(repo: &Repo, lab: &Lab) -> Result<Catalog> {
 }
 
 /// The expected contents of the catalog: the declarations, plus the recorded dependencies and fingerprints.
-pub(crate) fn text(repo: &Repo, lab: &Lab) -> Result<String> {
+pub fn text(repo: &Repo, lab: &Lab) -> Result<String> {
     let old = read(repo, lab)?;
     text_with(repo, lab, |id| old.exercise(id)?.needs.clone(), |id, name| failure(&old, id, name))
 }
 
 /// Like [`text`], with dependencies and fingerprints supplied by the caller.
-pub(crate) fn text_with(
+pub fn text_with(
     repo: &Repo,
     lab: &Lab,
     needs: impl Fn(&str) -> Option<Vec<String>>,

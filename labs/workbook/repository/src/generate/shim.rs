@@ -8,7 +8,7 @@ use crate::exercises::Exercise;
 use crate::repo::{self, Lab};
 
 /// `tests/score.rs` of a lab or of a solution.
-pub(super) fn text(lab: &Lab, package: &str, task: Option<&Exercise>) -> String {
+pub fn text(lab: &Lab, package: &str, task: Option<&Exercise>) -> String {
     let id = lab.id;
     let name = package.replace('-', "_");
     let solution = repo::slashes(&lab.solution);
@@ -60,7 +60,7 @@ fn main() -> std::process::ExitCode {{
 }
 
 /// Declares the suite as a module for `cargo fmt`, which does not follow `include!`.
-pub(super) fn for_rustfmt(lab: &Lab) -> String {
+pub(crate) fn for_rustfmt(lab: &Lab) -> String {
     let id = lab.id;
     format!(
         r#"

@@ -6,14 +6,14 @@ use std::path::Path;
 
 use anyhow::Result;
 use lessons::labs::Priority;
+use regions::region;
 
 use crate::exercises::{self, Exercise};
-use crate::region;
 use crate::repo::{self, Lab, Repo};
 
 /// Puts the route into a crate's documentation. It replaces the solution's table of exercises, or else goes
 /// before the first heading.
-pub(super) fn with_route(text: &str, lab: &Lab, exercises: &[Exercise]) -> String {
+pub(crate) fn with_route(text: &str, lab: &Lab, exercises: &[Exercise]) -> String {
     const BREAK: &str = "//!\n";
     let docs = text.split_inclusive('\n').take_while(|line| line.starts_with("//!"));
     let (docs, code) = text.split_at(docs.map(str::len).sum());
@@ -80,7 +80,7 @@ fn table(mut rows: Vec<[String; 4]>) -> String {
 ///
 /// Git reports a conflict if we change a line next to one that a learner has changed. Learners add helpers
 /// above a function's documentation, and `mut` to its signature, so the note goes below the closing marker.
-pub(super) fn with_notes(
+pub(crate) fn with_notes(
     repo: &Repo,
     lab: &Lab,
     path: &Path,
@@ -112,7 +112,6 @@ mod tests {
 
     use super::*;
     use crate::fixture::small_workbook;
-    use crate::update::git;
 
     const STARTER: &str = "\
 use a::B;
@@ -183,8 +182,8 @@ mod a;
         for (name, text) in [("mine", answer(STARTER).as_str()), ("base", STARTER), ("release", &release)] {
             repo::write(&repo.path(name), text).unwrap();
         }
-        git::run(Command::new("git").args(["merge-file", "mine", "base", "release"]).current_dir(&repo.root))
-            .unwrap();
+        let arguments = ["merge-file", "mine", "base", "release"];
+        assert!(Command::new("git").args(arguments).current_dir(&repo.root).status().unwrap().success());
         assert_eq!(repo::read(&repo.path("mine")).unwrap(), answer(&release));
     }
 }

@@ -15,11 +15,11 @@ use crate::repo::{Lab, Repo};
 
 pub(crate) type Digests = BTreeMap<String, u64>;
 
-pub(crate) fn read(repo: &Repo, lab: &Lab) -> History {
+pub fn read(repo: &Repo, lab: &Lab) -> History {
     History::read(&repo.path(HISTORY), lab.id)
 }
 
-pub(crate) fn edit<T>(repo: &Repo, lab: &Lab, change: impl FnOnce(&mut History) -> T) -> Result<T> {
+pub fn edit<T>(repo: &Repo, lab: &Lab, change: impl FnOnce(&mut History) -> T) -> Result<T> {
     History::edit(&repo.path(HISTORY), lab.id, change).with_context(|| format!("cannot write to {HISTORY}"))
 }
 
@@ -36,7 +36,7 @@ pub(crate) fn digests(repo: &Repo, lab: &Lab) -> Result<Digests> {
 }
 
 /// The exercises whose code has changed since they were scored, in order.
-pub(crate) fn stale(repo: &Repo, lab: &Lab, progress: &Progress) -> Result<Vec<String>> {
+pub fn stale(repo: &Repo, lab: &Lab, progress: &Progress) -> Result<Vec<String>> {
     let mut scored = read(repo, lab).digests;
     // A file in another language may belong to any program, so it says nothing about the unstarted ones.
     scored.retain(|id, _| !lab.has_programs() || progress.passed(id) || progress.failed(id));

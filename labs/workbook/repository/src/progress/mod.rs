@@ -1,7 +1,7 @@
 //! `progress.toml`: what a learner has done so far. Learners can read and change the file, and git ignores
 //! it.
 
-pub(crate) mod history;
+pub mod history;
 mod load;
 mod unscored;
 
@@ -15,7 +15,7 @@ use lessons::questions::{self, Question};
 use lessons::review::{Record, missing_answers};
 use serde::{Deserialize, Serialize};
 
-pub(crate) use self::unscored::is_written;
+pub use self::unscored::is_written;
 use crate::repo::{self, Lab, Repo};
 use crate::{backup, exercises};
 
@@ -29,36 +29,36 @@ const HEAD: &str = "\
 /// The contents of `progress.toml`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(from = "load::Stored")]
-pub(crate) struct Progress {
+pub struct Progress {
     /// The lab that the learner scored or reset last. Earlier releases neither write nor read this key.
-    pub(crate) current_lab: Option<u32>,
+    pub current_lab: Option<u32>,
     /// Keyed by exercise ID.
-    pub(crate) exercises: BTreeMap<String, Exercise>,
+    pub exercises: BTreeMap<String, Exercise>,
     /// The results of `cargo workbook quiz`, keyed by question ID.
-    pub(crate) questions: BTreeMap<String, Record>,
+    pub questions: BTreeMap<String, Record>,
 }
 
 /// The learner's progress on one exercise.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Exercise {
+pub struct Exercise {
     /// The result of the last score.
     #[serde(default)]
-    pub(crate) state: LastScore,
+    pub state: LastScore,
     /// How many hints were read.
     #[serde(default, skip_serializing_if = "is_zero")]
-    pub(crate) hints: usize,
+    pub hints: usize,
     /// The stars that a design has earned.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) stars: Vec<Star>,
+    pub stars: Vec<Star>,
     /// Whether the learner looked at the reference before the exercise passed.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) gave_up: bool,
+    pub gave_up: bool,
 }
 
 impl Exercise {
     /// Forgets the result, because the answer was replaced by the starter.
-    pub(crate) fn restart(&mut self) {
+    pub fn restart(&mut self) {
         self.state = LastScore::Was(State::NotStarted);
         self.stars.clear();
     }
@@ -66,7 +66,7 @@ impl Exercise {
 
 /// The result of an exercise's last score.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum LastScore {
+pub enum LastScore {
     /// The exercise was never scored. It has an entry because of a hint, for example.
     #[default]
     #[serde(rename = "")]
@@ -82,7 +82,7 @@ fn is_zero(number: &usize) -> bool {
 impl Progress {
     /// Reads the file, and adds newer results of `cargo test -p lab-N`. A damaged file is read as far as
     /// possible.
-    pub(crate) fn load(repo: &Repo) -> Result<Progress> {
+    pub fn load(repo: &Repo) -> Result<Progress> {
         Ok(load::read(&path(repo))?.progress.with_last_scores(repo))
     }
 
@@ -109,45 +109,45 @@ impl Progress {
 
     /// Whether the learner can move on from an exercise. A design must be safe and live, but need not be
     /// lean.
-    pub(crate) fn done(&self, id: &str) -> bool {
+    pub fn done(&self, id: &str) -> bool {
         self.passed(id) || self.exercises.get(id).is_some_and(|exercise| exercise.stars.len() >= 2)
     }
 
     /// The entry of an exercise, which is created if it is missing.
-    pub(crate) fn exercise(&mut self, id: &str) -> &mut Exercise {
+    pub fn exercise(&mut self, id: &str) -> &mut Exercise {
         self.exercises.entry(id.to_string()).or_default()
     }
 
     /// Whether the exercise passed when it was last scored.
-    pub(crate) fn passed(&self, id: &str) -> bool {
+    pub fn passed(&self, id: &str) -> bool {
         self.exercises.get(id).is_some_and(|exercise| exercise.state == LastScore::Was(State::Passed))
     }
 
     /// Whether the exercise failed when it was last scored.
-    pub(crate) fn failed(&self, id: &str) -> bool {
+    pub fn failed(&self, id: &str) -> bool {
         self.exercises.get(id).is_some_and(|exercise| exercise.state == LastScore::Was(State::Failed))
     }
 
     /// Whether any exercise of this lab has passed or failed.
-    pub(crate) fn has_begun(&self, lab: &Lab) -> bool {
+    pub fn has_begun(&self, lab: &Lab) -> bool {
         self.exercises
             .keys()
             .any(|id| exercises::number(id).0 == lab.id && (self.passed(id) || self.failed(id)))
     }
 
     /// How the learner has answered a question so far.
-    pub(crate) fn record(&self, question: &Question) -> Record {
+    pub fn record(&self, question: &Question) -> Record {
         self.questions.get(&question.id).copied().unwrap_or_default()
     }
 
     /// How many of these questions have been answered correctly.
-    pub(crate) fn understanding(&self, questions: &[Question]) -> Tally {
+    pub fn understanding(&self, questions: &[Question]) -> Tally {
         let understood = questions.iter().filter(|question| self.record(question).is_understood()).count();
         Tally { understood, of: questions.len() }
     }
 
     /// Whether an exercise is understood. `None` if it has no questions.
-    pub(crate) fn understood(&self, id: &str, questions: &[Question]) -> Option<bool> {
+    pub fn understood(&self, id: &str, questions: &[Question]) -> Option<bool> {
         let own = questions.iter().filter(|question| question.exercise == id);
         let records: Vec<_> = own.map(|question| self.record(question)).collect();
         (!records.is_empty()).then(|| missing_answers(&records) == 0)
@@ -155,7 +155,7 @@ impl Progress {
 
     /// Reads, changes and writes the file, and returns the result. Takes a lock, because a quiz may run
     /// alongside `watch`.
-    pub(crate) fn edit(repo: &Repo, change: impl FnOnce(&mut Progress)) -> Result<Progress> {
+    pub fn edit(repo: &Repo, change: impl FnOnce(&mut Progress)) -> Result<Progress> {
         let context = || format!("cannot write {}", path(repo).display());
         fs::create_dir_all(repo.path("target")).with_context(context)?;
         let lock = fs::File::create(repo.path("target/progress.lock")).with_context(context)?;
@@ -227,7 +227,7 @@ impl Progress {
 }
 
 /// The file in which `cargo test -p lab-N` stores its result.
-pub(crate) fn last_score(repo: &Repo, lab: &Lab) -> PathBuf {
+pub fn last_score(repo: &Repo, lab: &Lab) -> PathBuf {
     repo.path(HISTORY).join(format!("{}.json", lab.package()))
 }
 
@@ -264,7 +264,7 @@ mod tests {
 
     #[test]
     fn progress_files_of_all_releases_load_completely() {
-        let releases = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/releases");
+        let releases = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../tests/releases");
         let files = repo::sorted_entries(&releases)
             .unwrap()
             .into_iter()

@@ -6,18 +6,17 @@
 
 use anyhow::Result;
 use lessons::programs::Program;
+use regions::region::{self, Region};
+use regions::scanner::{is_todo, normalised};
 
 use super::{LastScore, Progress, history};
-use crate::author::generate;
 use crate::exercises::{self, Exercise};
-use crate::region::{self, Region};
 use crate::repo::{Lab, Repo};
-use crate::scanner::{is_todo, normalised};
-use crate::source;
+use crate::{generate, source};
 
 impl Progress {
     /// The exercises of a lab that are written, at least in part, but have no score.
-    pub(crate) fn unscored(&self, repo: &Repo, lab: &Lab) -> Result<Vec<String>> {
+    pub fn unscored(&self, repo: &Repo, lab: &Lab) -> Result<Vec<String>> {
         let mut written = exercises::load_all(repo, lab)?;
         written.retain(|exercise| !self.done(&exercise.id) && is_written(repo, lab, exercise));
         if written.is_empty() {
@@ -36,7 +35,7 @@ impl Progress {
 }
 
 /// Whether the exercise differs from its starter in more than comments and layout.
-pub(crate) fn is_written(repo: &Repo, lab: &Lab, exercise: &Exercise) -> bool {
+pub fn is_written(repo: &Repo, lab: &Lab, exercise: &Exercise) -> bool {
     let folder = repo.path(&lab.lab);
     if Program::of(&exercise.id).is_some_and(|program| matches!(program.command(&folder), Ok(Some(_)))) {
         return true;

@@ -2,11 +2,10 @@
 
 use std::process::Output;
 
-use anyhow::{Context, Result};
-use formats::stale_build::Build;
-
 use crate::cargo::cargo_folders;
 use crate::repo::{self, Lab, Repo};
+use anyhow::{Context, Result};
+use formats::stale_build::Build;
 
 /// The exit code of a harness that has not scored anything.
 const HARNESS_ERROR: i32 = 2;
@@ -26,7 +25,7 @@ pub(crate) fn is_needed(repo: &Repo, lab: &Lab, output: &Output) -> Result<bool>
 
 /// Makes the next run rebuild the lab if one of its builds may be stale. Otherwise records their code, so
 /// that a later change of permissions does not look like a restored file.
-pub(crate) fn check(repo: &Repo, lab: &Lab) -> Result<()> {
+pub fn check(repo: &Repo, lab: &Lab) -> Result<()> {
     touch_if_stale(&builds(repo, lab)).map(drop)
 }
 

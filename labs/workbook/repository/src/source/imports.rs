@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 /// The byte range of the first contiguous block of private top-level imports.
-pub(crate) fn block(text: &str) -> Option<Range<usize>> {
+pub fn block(text: &str) -> Option<Range<usize>> {
     let mut found: Option<Range<usize>> = None;
     let (mut at, mut open) = (0, false);
     for line in text.split_inclusive('\n') {
@@ -22,7 +22,7 @@ pub(crate) fn block(text: &str) -> Option<Range<usize>> {
 }
 
 /// Flattens a block of imports into paths: `a::{b, c::*}` becomes `a::b` and `a::c::*`.
-pub(crate) fn paths(block: &str) -> BTreeSet<String> {
+pub fn paths(block: &str) -> BTreeSet<String> {
     let code: String =
         block.lines().map(|line| line.split("//").next().unwrap_or_default()).collect::<Vec<_>>().join(" ");
     let mut paths = BTreeSet::new();
@@ -60,7 +60,7 @@ fn flatten(before: &str, tree: &str, paths: &mut BTreeSet<String>) {
 }
 
 /// The name that an import brings into scope. `None` for `*` and `_`.
-pub(crate) fn name(path: &str) -> Option<&str> {
+pub fn name(path: &str) -> Option<&str> {
     let last = path.rsplit("::").next()?;
     let name = last.rsplit(' ').next()?;
     (name != "*" && name != "_").then_some(name)

@@ -1,6 +1,6 @@
 //! A learner's lines in and between the given code of a lab, when the release deletes or rewrites that code.
 
-use crate::update::merge::merge;
+use crate::merge::merge;
 
 const FIRST: &str = "fn first() {\n    a();\n}\n";
 

@@ -5,10 +5,10 @@ mod cluster;
 mod sentinel;
 
 use core_types::Frame;
+use log_reader::{Layout, Reader};
 use system::timeout::signal;
 use system::topology::{QUIET, each_newer, together};
 use system::{Kind, Server, both, wait};
-use workbook::log::{Layout, Reader};
 
 /// What an account says if a log is missing, if a line is not a server's, or if a clock is wrong.
 const CAVEATS: [&str; 3] = ["No log could be matched", "could not be read", "The clocks may disagree"];
@@ -31,7 +31,7 @@ impl Account {
         Account(merged.report(Layout { rows: Some(usize::MAX), ..Layout::default() }))
     }
 
-    fn of_all_incidents(merged: &workbook::log::Account) -> Account {
+    fn of_all_incidents(merged: &log_reader::Account) -> Account {
         Account(merged.report(Layout { all: true, ..Layout::default() }))
     }
 
@@ -71,7 +71,7 @@ impl Drop for Account {
     }
 }
 
-fn merge(logs: impl IntoIterator<Item = (String, String)>) -> workbook::log::Account {
+fn merge(logs: impl IntoIterator<Item = (String, String)>) -> log_reader::Account {
     colored::control::set_override(false);
     let mut reader = Reader::default();
     for (name, log) in logs {
@@ -84,7 +84,7 @@ fn merge(logs: impl IntoIterator<Item = (String, String)>) -> workbook::log::Acc
 #[test]
 fn the_texts_that_scenarios_rule_out_can_appear() {
     let recorded = |name| {
-        let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../labs/workbook/src/log/recorded");
+        let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../labs/workbook/log-reader/src/recorded");
         std::fs::read_to_string(format!("{folder}/{name}.log")).expect("a recorded log")
     };
     let request = "7:M 02 Jan 2027 10:00:00.000 * Replica h:1 asks for synchronization\n\

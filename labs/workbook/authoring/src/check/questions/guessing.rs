@@ -8,7 +8,7 @@ use core_types::Rng;
 use lessons::questions::{Question, parse_number};
 use lessons::review::{Priority, Record, missing_answers};
 
-use crate::author::check::Problems;
+use crate::check::Problems;
 
 /// How far a strategy may be above chance, in standard deviations.
 const TOLERANCE: f64 = 2.0;
@@ -158,7 +158,7 @@ fn percent_understood(odds: &[f64], rng: &mut Rng) -> f64 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::author::questions::tests::question;
+    use crate::check::questions::tests::question;
 
     /// The problems of an exercise with ten questions that have these choices, in both orders.
     fn problems(wrong: &str, right: &str) -> String {

@@ -8,17 +8,17 @@ use std::collections::BTreeSet;
 
 use anyhow::Result;
 use lessons::questions::Question;
+use repository::exercises::{self, Exercise};
+use repository::repo::{self, Repo};
 
-pub(super) use self::verify::wrong_choices;
-use super::check::Problems;
-use crate::exercises::{self, Exercise};
-use crate::repo::{self, Repo};
+pub(crate) use self::verify::wrong_choices;
+use super::Problems;
 
 /// The minimum number of questions for an exercise. An extra may also have none.
 const PER_EXERCISE: usize = 3;
 
 /// Checks the questions of all chapters.
-pub(super) fn check(repo: &Repo, problems: &mut Problems) -> Result<()> {
+pub(crate) fn check(repo: &Repo, problems: &mut Problems) -> Result<()> {
     let mut all: Vec<Question> = Vec::new();
     // A question quotes a fixed scenario, which whole programs do not have.
     for lab in repo.labs.iter().filter(|lab| !lab.has_programs()) {
@@ -104,7 +104,7 @@ fn unclear_choices(question: &Question) -> Option<&'static str> {
 mod tests {
     use super::*;
 
-    pub(super) fn question() -> Question {
+    pub(crate) fn question() -> Question {
         let text = r#"
             id = "votes"
             exercise = "5.2"

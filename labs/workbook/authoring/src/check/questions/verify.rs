@@ -9,9 +9,9 @@ use std::path::Path;
 use anyhow::{Context, Result, bail, ensure};
 use formats::run::FailedRun;
 use lessons::questions::{Choice, Question};
+use repository::repo::{self, Lab, Repo};
 
-use crate::author::check::Problems;
-use crate::repo::{self, Lab, Repo};
+use crate::check::Problems;
 
 /// Compares each choice that names this mistake with the mistake's run, stored in the file `run`.
 pub(crate) fn wrong_choices(questions: &[Question], exercise: &str, mistake: &str, run: &Path) -> Problems {
@@ -83,7 +83,7 @@ impl Transcript {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::author::questions::tests::question;
+    use crate::check::questions::tests::question;
 
     /// The problems that the proof reports if the mistake `half` produces this run.
     fn problems(question: Question, lines: &[&str], seed: Option<u64>) -> String {

@@ -1,8 +1,9 @@
+use node_control::programs::Programs;
+
 use super::*;
-use crate::nodes::drill::node_failure::{Cause, NodeFailure};
-use crate::nodes::drill::promises::{Attack, Hang, targets};
-use crate::nodes::drill::verdict;
-use crate::nodes::programs::Programs;
+use crate::node_failure::{Cause, NodeFailure};
+use crate::promises::{Attack, Hang, targets};
+use crate::verdict;
 
 /// The targets of a learner who has written these exercises, with every promise kept.
 fn kept(written: &[&str]) -> Vec<Target> {

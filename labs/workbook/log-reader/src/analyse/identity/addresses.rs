@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::lines::Lines;
-use crate::log::analyse::steps::{LifeId, LogId, StepId};
-use crate::log::read::{Address, Event, Id, Replica};
+use crate::analyse::steps::{LifeId, LogId, StepId};
+use crate::read::{Address, Event, Id, Replica};
 
 /// How many claims on each side of a time are considered. It keeps the work linear.
 const MAX_CLAIMS: usize = 16;

@@ -7,8 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::exchanges;
 use super::lines::{Lines, only};
-use crate::log::analyse::steps::{LogId, RoleChange, Step, StepId};
-use crate::log::read::{Address, Cause, Cluster, Event, Id, Replica, Sentinel, Server};
+use crate::analyse::steps::{LogId, RoleChange, Step, StepId};
+use crate::read::{Address, Cause, Cluster, Event, Id, Replica, Sentinel, Server};
 
 /// The IDs that nodes have logged as their own, or with which they have won a cluster's election.
 pub(crate) fn own_ids(Lines { steps, .. }: Lines<'_>) -> Vec<(&Id, LogId)> {

@@ -8,9 +8,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::lines::{Lines, only};
-use crate::log::analyse::psync::{Key, Request, Response};
-use crate::log::analyse::steps::{LifeId, LogId, StepId};
-use crate::log::read::{Address, Role};
+use crate::analyse::psync::{Key, Request, Response};
+use crate::analyse::steps::{LifeId, LogId, StepId};
+use crate::read::{Address, Role};
 
 /// Both sides log a request within this many milliseconds of each other, even if their clocks differ a
 /// little.

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use crate::log::analyse::psync::{Request, Response};
-use crate::log::analyse::steps::{Life, Log, LogId, Step};
-use crate::log::read::{Event, Server};
+use crate::analyse::psync::{Request, Response};
+use crate::analyse::steps::{Life, Log, LogId, Step};
+use crate::read::{Event, Server};
 
 /// The lines from which identities are learnt.
 #[derive(Clone, Copy)]

@@ -4,8 +4,8 @@ use std::env;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
-use crate::cargo::CargoFolders;
-use crate::repo;
+use repository::cargo::CargoFolders;
+use repository::repo;
 
 /// The keys in cargo's table `build` that replace or wrap the compiler.
 const COMPILER_KEYS: [&str; 3] = ["rustc", "rustc-wrapper", "rustc-workspace-wrapper"];

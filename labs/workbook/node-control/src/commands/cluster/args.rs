@@ -2,11 +2,11 @@
 
 use clap::{Args, Subcommand};
 
-use crate::nodes::shape::UpOptions;
+use super::UpOptions;
 
 /// The `cluster` subcommands.
 #[derive(Subcommand)]
-pub(crate) enum Task {
+pub enum Task {
     /// Start the nodes that are not running
     ///
     /// The first node listens on port 7000 (or `--port`), and the others on the following ports. Shapes:
@@ -65,7 +65,7 @@ pub(crate) enum Task {
     /// This merges the logs into one timeline, with names in place of IDs and addresses, and shows the latest
     /// incident. It also reads the logs of Redis 3 to 8 and of Valkey, with the prefixes of Compose, kubectl
     /// or journald, and needs no clone for that.
-    Log(crate::nodes::log::Options),
+    Log(crate::logs::Options),
     /// Crash one or more nodes (`up` starts them again)
     Kill {
         /// A name (`master`, `replica-1`, `node-2`, …), a port, or a number: 0 for port 7000, …
@@ -112,7 +112,7 @@ pub(crate) enum Task {
 
 /// The `--watch` option, which several commands share.
 #[derive(Args, Clone, Copy, Debug)]
-pub(crate) struct WatchOption {
+pub struct WatchOption {
     /// Keep showing the status and all changes, until Ctrl-C
     #[arg(long, short)]
     pub(super) watch: bool,

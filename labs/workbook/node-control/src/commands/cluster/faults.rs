@@ -1,22 +1,21 @@
 //! `cluster kill`, `partition` and `heal`.
 
 use anyhow::{Context, Result, bail, ensure};
+use repository::repo::Repo;
 use terminal::say;
 
-use super::discovery::{self, Server, Subject};
-use super::node_status::{self, NodeStatus, Unavailable};
-use super::process::{self, Signal};
-use super::section_servers::SectionServers;
-use super::shape::{Node, Plan};
-use super::wait::{READY_TRIES, wait_until};
-use super::{
-    action_log, advice, client, combined_status, copies, lifecycle, locks, log, partition, pid_files, ports,
-    status,
-};
-use crate::repo::Repo;
+use crate::discovery::section_servers::SectionServers;
+use crate::discovery::{self, Server, Subject, pid_files};
+use crate::logs::{self, action_log};
+use crate::process::{self, Signal};
+use crate::status::node_status::{self, NodeStatus, Unavailable};
+use crate::status::{self, advice, combined};
+use crate::topology::{Node, Plan};
+use crate::wait::{READY_TRIES, wait_until};
+use crate::{client, copies, lifecycle, locks, partition, ports};
 
 /// The roles by which a node can be selected.
-pub(super) const ROLES: [&str; 2] = ["master", "replica"];
+pub(crate) const ROLES: [&str; 2] = ["master", "replica"];
 
 /// A running node or server that `kill` has selected.
 struct Victim {
@@ -29,7 +28,7 @@ struct Victim {
 
 /// Crashes some of the nodes or servers that `status` shows. All are selected first, so that a wrong name
 /// kills none, and a role means the same before and after the first crash.
-pub(super) fn kill(repo: &Repo, names: &[String]) -> Result<()> {
+pub(crate) fn kill(repo: &Repo, names: &[String]) -> Result<()> {
     let subject = Subject::find(repo);
     let mut victims: Vec<Victim> = Vec::new();
     for name in names {
@@ -63,7 +62,7 @@ fn select(repo: &Repo, subject: &Subject, name: &str) -> Result<Victim> {
         }
         Subject::Scratch(servers) => {
             let port = match ROLES.contains(&name) {
-                true => first_with_role(&combined_status::scratch_table(repo, servers).observations, name)?,
+                true => first_with_role(&combined::scratch_table(repo, servers).observations, name)?,
                 false => name.to_owned(),
             };
             server(servers, &port).with_context(|| {
@@ -98,11 +97,7 @@ fn report(repo: &Repo, Victim { name, pid, port, node }: &Victim) {
     if let Some(node) = node
         && !wait_until(ports::RELEASE_POLLS, || !client::accepts(node.port))
     {
-        say!(
-            "  Meanwhile, {}. {}",
-            combined_status::other_listener(node),
-            combined_status::STRAY_CONNECTIONS
-        );
+        say!("  Meanwhile, {}. {}", combined::other_listener(node), combined::STRAY_CONNECTIONS);
     }
 }
 
@@ -112,7 +107,7 @@ fn resolve_role(repo: &Repo, plan: &Plan, name: &str) -> Result<String> {
     if !ROLES.contains(&name) {
         return Ok(name.to_owned());
     }
-    let nodes = combined_status::state(repo, plan).observations;
+    let nodes = combined::state(repo, plan).observations;
     let holder = first_with_role(&nodes, name);
     let Some(named) = nodes.iter().find(|one| one.node.name == name) else { return holder };
     if let Some(role) = role(named).filter(|role| *role != name) {
@@ -138,7 +133,7 @@ fn first_with_role(nodes: &[NodeStatus], wanted: &str) -> Result<String> {
 }
 
 /// Cuts the links between these groups of nodes.
-pub(super) fn cut(repo: &Repo, groups: &[String]) -> Result<()> {
+pub(crate) fn cut(repo: &Repo, groups: &[String]) -> Result<()> {
     let mut plan = saved_plan(repo)?;
     plan.partition = partition::sides(&plan, groups, |name| plan.find(&resolve_role(repo, &plan, name)?))?;
     let is_by_hand = |node: &Node| pid_files::started(repo, node) != discovery::process_of(repo, node);
@@ -153,12 +148,12 @@ pub(super) fn cut(repo: &Repo, groups: &[String]) -> Result<()> {
     apply(repo, &plan)
 }
 
-pub(super) fn heal(repo: &Repo) -> Result<()> {
+pub(crate) fn heal(repo: &Repo) -> Result<()> {
     let _lock = locks::nodes(repo)?;
     copies::copy_all(repo)?;
     apply(repo, &Plan { partition: Vec::new(), ..saved_plan(repo)? })?;
-    if log::has_role_change(repo) {
-        say!("  Roles have changed. {}", log::POINTER);
+    if logs::has_role_change(repo) {
+        say!("  Roles have changed. {}", logs::POINTER);
     }
     Ok(())
 }
@@ -179,7 +174,7 @@ fn apply(repo: &Repo, plan: &Plan) -> Result<()> {
 
 /// The running nodes of `up`. Fails if one of ours takes no commands, because it would be left with another
 /// partition than the rest.
-pub(super) fn reachable_nodes(repo: &Repo, plan: &Plan) -> Result<Vec<Node>> {
+pub(crate) fn reachable_nodes(repo: &Repo, plan: &Plan) -> Result<Vec<Node>> {
     const UNCHANGED: &str = "nothing was changed, because every running node must answer.";
     let nodes = Vec::from_iter(
         plan.nodes().into_iter().filter_map(|node| Some((pid_files::started(repo, &node)?, node))),

@@ -2,18 +2,18 @@
 
 use anyhow::{Result, bail, ensure};
 use clap::{ArgGroup, Args};
+use repository::repo::Repo;
 use terminal::say;
 
-use super::{FIRST_PORT, Plan, Shape, first_port};
-use crate::nodes::riddles::Riddle;
-use crate::nodes::without::{self, Without};
-use crate::nodes::{mine, programs};
-use crate::repo::Repo;
+use crate::programs::{self, mine};
+use crate::topology::riddle::Riddle;
+use crate::topology::without::{self, Without};
+use crate::topology::{FIRST_PORT, Plan, Shape, first_port};
 
 /// The options of `cluster up`.
 #[derive(Args, Clone, Default, Debug)]
 #[command(group(ArgGroup::new("changes").args(["mine", "promise"]).multiple(true)))]
-pub(crate) struct UpOptions {
+pub struct UpOptions {
     /// The nodes and their replication topology
     #[arg(long, value_enum)]
     shape: Option<Shape>,
@@ -21,7 +21,7 @@ pub(crate) struct UpOptions {
     #[arg(long)]
     with_redis: bool,
     /// Run your code for these labs, such as 1,2 (default: all); unwritten exercises use the reference
-    #[arg(long, num_args = 0..=1, value_delimiter = ',', value_name = "LABS", value_parser = crate::lab_name::lab)]
+    #[arg(long, num_args = 0..=1, value_delimiter = ',', value_name = "LABS", value_parser = repository::lab_name::lab)]
     mine: Option<Vec<u32>>,
     /// Remove one of the book's promises, such as "a majority of all"
     #[arg(long = "without")]
@@ -124,7 +124,7 @@ mod tests {
     use clap::{Command, FromArgMatches};
 
     use super::*;
-    use crate::nodes::shape::Node;
+    use crate::topology::Node;
 
     fn options(shape: Option<Shape>, with_redis: bool) -> UpOptions {
         UpOptions { shape, with_redis, ..UpOptions::default() }

@@ -1,18 +1,19 @@
 //! `cluster up` without options: restarts the nodes, or the servers of a section, that are down.
 
 use anyhow::{Result, bail, ensure};
+use repository::repo::Repo;
 use terminal::say;
 
-use super::{start_nodes, up};
-use crate::nodes::section_servers::SectionServers;
-use crate::nodes::shape::{Plan, UpOptions};
-use crate::nodes::{advice, discovery, faults, status};
-use crate::repo::Repo;
+use super::{UpOptions, faults, start_nodes, up};
+use crate::discovery;
+use crate::discovery::section_servers::SectionServers;
+use crate::status::{self, advice};
+use crate::topology::Plan;
 
 /// Restarts all that is down. In a section, a new pair would hide the servers that the reader works with.
 pub(super) fn all(repo: &Repo) -> Result<()> {
     #[cfg(unix)]
-    crate::nodes::scratch::restart::missing(repo, |_| true)?;
+    crate::commands::scratch::restart::missing(repo, |_| true)?;
     if Plan::load(repo).is_none() {
         if SectionServers::load(repo).is_some() {
             status::status(repo);
@@ -70,7 +71,7 @@ pub(super) fn named(repo: &Repo, names: &[String]) -> Result<()> {
     let (down, running): (Vec<_>, Vec<_>) = chosen.into_iter().partition(|target| target.is_down);
     running.iter().for_each(|target| say!("  {} is running already.", target.name));
     #[cfg(unix)]
-    crate::nodes::scratch::restart::missing(repo, |port| down.iter().any(|target| target.port == port))?;
+    crate::commands::scratch::restart::missing(repo, |port| down.iter().any(|target| target.port == port))?;
     let missing = down.iter().filter_map(|target| nodes.iter().find(|node| node.port == target.port));
     match &plan {
         Some(plan) => {

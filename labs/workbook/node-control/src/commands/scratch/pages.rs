@@ -4,11 +4,11 @@ use std::path::Path;
 use std::process::Command;
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
+use repository::repo::{self, Repo};
+use repository::source;
 use sessions::{Group, Servers};
 
-use crate::nodes::programs::find_in_path;
-use crate::repo::{self, Repo};
-use crate::source;
+use crate::programs::find_in_path;
 
 /// For a name in `#on`, the product and its oldest version that can run the pages' sessions. Those for
 /// Redis 8 use atomic slot migration, which 8.0 and 8.2 lack.

@@ -3,15 +3,18 @@
 use std::path::Path;
 
 use anyhow::{Result, bail, ensure};
+use repository::repo::Repo;
 use sessions::Setup;
 use terminal::say;
 
 use super::{search_path, setup};
-use crate::nodes::section_servers::{SectionServers, ServerCommand};
-use crate::nodes::shape::Plan;
-use crate::nodes::wait::{READY_TRIES, wait_until};
-use crate::nodes::{action_log, client, discovery, log_tail, ports, storage};
-use crate::repo::Repo;
+use crate::discovery::section_servers::{SectionServers, ServerCommand};
+use crate::lifecycle::storage;
+use crate::logs::action_log;
+use crate::process::log_tail;
+use crate::topology::Plan;
+use crate::wait::{READY_TRIES, wait_until};
+use crate::{client, discovery, ports};
 
 /// Saves the commands of the servers among these steps.
 pub(super) fn remember(repo: &Repo, folder: &Path, steps: &[Setup]) -> Result<()> {
@@ -25,7 +28,7 @@ pub(super) fn remember(repo: &Repo, folder: &Path, steps: &[Setup]) -> Result<()
 
 /// Starts the section's servers that are down and whose ports are wanted, except on ports that the nodes of
 /// `up` have taken over.
-pub(in crate::nodes) fn missing(repo: &Repo, is_wanted: impl Fn(u16) -> bool) -> Result<()> {
+pub(crate) fn missing(repo: &Repo, is_wanted: impl Fn(u16) -> bool) -> Result<()> {
     let Some(section) = SectionServers::load(repo) else { return Ok(()) };
     let (folder, running) = (repo.path(&section.folder), discovery::servers(repo));
     let nodes = Plan::load(repo).map(|plan| plan.nodes()).unwrap_or_default();

@@ -9,8 +9,9 @@ use anyhow::{Context, Result, bail, ensure};
 use sessions::Setup;
 use terminal::say;
 
-use crate::nodes::wait::pause;
-use crate::nodes::{client, log_tail, process};
+use crate::client;
+use crate::process::{self, log_tail};
+use crate::wait::pause;
 
 /// A server of the set-up. It keeps running after this program has exited.
 struct Server<'a> {

@@ -2,8 +2,9 @@ mod compiled;
 
 use std::path::{MAIN_SEPARATOR, PathBuf};
 
+use repository::handout;
+
 use super::*;
-use crate::handout;
 
 fn copy_folder(repo: &Repo) -> PathBuf {
     Purpose::Nodes.folder(repo, &repo.labs[0])

@@ -1,7 +1,7 @@
 //! How nodes without automatic failover get back to one master.
 
 use super::UP;
-use crate::nodes::node_status::NodeStatus;
+use crate::status::node_status::NodeStatus;
 
 /// Commands that leave one master, with all other nodes below it.
 pub(super) struct Repair<'a> {

@@ -1,6 +1,6 @@
 use super::{UP, replication};
-use crate::nodes::node_status::{Answer, NodeStatus, Unavailable};
-use crate::nodes::shape::Node;
+use crate::status::node_status::{Answer, NodeStatus, Unavailable};
+use crate::topology::Node;
 
 /// Parses a node: its master's port (0 for none), then `down`, `silent`, or its keys and offset.
 fn node(port: u16, text: &str) -> NodeStatus {

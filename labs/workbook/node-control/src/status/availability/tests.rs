@@ -1,5 +1,5 @@
 use super::*;
-use crate::nodes::shape::{Plan, Shape};
+use crate::topology::{Plan, Shape};
 
 fn verdict(shape: Shape, answer: impl Fn(usize) -> Option<Answer>) -> String {
     colored::control::set_override(false);

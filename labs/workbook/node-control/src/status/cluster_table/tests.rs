@@ -1,5 +1,5 @@
-use super::super::shape::{Plan, Shape};
 use super::*;
+use crate::topology::{Plan, Shape};
 
 fn id(number: usize) -> String {
     format!("{number:040}")

@@ -1,8 +1,9 @@
 //! Copies of a lab that the learner has edited outside the bodies, given to the real compiler.
 
+use repository::fixture::add_spares;
+use repository::lab_copies::run_compiler;
+
 use super::*;
-use crate::fixture::add_spares;
-use crate::lab_copies::run_compiler;
 
 /// Each hidden body has the word "secret" in all its lines.
 const SOLUTION: &str = "\
