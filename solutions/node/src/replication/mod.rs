@@ -1,11 +1,82 @@
-//! Replication as a state machine: events go in, [`Output`]s come out.
+//! Replication: keeps a copy of a master's data on other nodes.
 //!
-//! It has no access to the data set, sockets or files, and asks its host instead. The host is the
-//! [`Node`](crate::Node).
+//! A replica must end up with its master's data, although it may start late or lose its connection while
+//! clients keep writing. So the master turns its writes into one *stream* of commands, and a replica loads a
+//! snapshot and then follows the stream from the point at which that snapshot began. Both count the stream's
+//! bytes, so after a disconnection a replication ID and an offset tell the master what is missing.
 //!
-//! The layers of chapters 1 to 3 ([`one_replica`](crate::layers::one_replica),
-//! [`offsets`](crate::layers::offsets), [`trees`](crate::layers::trees)) make the decisions, and this module
-//! applies them.
+//! This module is a state machine: events are methods of [`Context`], and [`Output`]s come out. It has no
+//! access to the data set, sockets or files, and asks its host, the [`Node`](crate::Node), instead. The
+//! layers of chapters 1 to 3 make the decisions, which are the learner's exercises, and this module applies
+//! them.
+//!
+//! | layer | decides | chapter in `book/src` |
+//! |---|---|---|
+//! | [`one_replica`] | handshake, transfer, stream, `REPLICAOF` (1.1 to 1.9) | `ch01-one-replica.md` |
+//! | [`offsets`] | backlog, `PSYNC`, timeouts, `WAIT` (2.1 to 2.9) | `ch02-offsets.md` |
+//! | [`trees`] | cursors, shared snapshots, relaying, replication IDs (3.1 to 3.8) | `ch03-trees.md` |
+//!
+//! # States
+//!
+//! A node's [`Role`] is `Master` or `Replica`, and in either role it can have replicas of its own. Each end
+//! of a connection has its own state: a [`LinkState`] on the replica, and a [`Phase`] on its master.
+//!
+//! ```text
+//! LinkState   Waiting ─▶ Connecting ─▶ Handshake ─ +FULLRESYNC ─▶ Transfer ─▶ Loading ─▶ Online
+//!                                          └────── +CONTINUE ──────────────────────────────▲
+//!
+//! Phase       WaitSnapshot ─▶ Snapshotting ─▶ Sending ─ EOF delimiter ─▶ AwaitAck ─ ACK ─▶ Online
+//!                                                └───── length was sent first ───────────────▲
+//! ```
+//!
+//! The reply to `PSYNC` selects the path. After `+CONTINUE` no snapshot is needed, so the `Phase` begins at
+//! `Online`. When the connection fails, the master forgets the replica, and the replica connects again. The
+//! exception is a replica that cannot apply its master's data: it [halts](Context::halt) until `REPLICAOF`.
+//!
+//! # A full synchronisation
+//!
+//! This is the simulator's recording `book/src/traces/ch01-log.json`, shortened, with the states added. Times
+//! are in milliseconds. redis-1 is the master, and `visits` is 7 at the start. The steps are explained in
+//! `book/src/ch01-one-replica.md#six-steps`.
+//!
+//! ```text
+//!    8  redis-2 → redis-1  PSYNC ? -1                 redis-2 has no position to continue from
+//!    9  redis-1 → redis-2  +FULLRESYNC 60bfeeea.. 0   the snapshot's offset is 0; on arrival, link: Transfer
+//!   10  client  → redis-1  INCR visits                answered at once, and kept in the log
+//!   11  client  → redis-1  INCR visits
+//!   12  redis-1 → redis-2  <snapshot 1729 bytes>      visits is 7 in it; phase: AwaitAck
+//!   13  redis-2 → redis-1  REPLCONF ACK 0             link: Online; on arrival, phase: Online
+//!   14  redis-1 → redis-2  SELECT 0, INCR visits, INCR visits
+//!   70  client  → redis-1  INCR visits
+//!   71  redis-1 → redis-2  INCR visits
+//! 1013  redis-2 → redis-1  REPLCONF ACK 101           23 bytes of SELECT, and 26 for each INCR
+//! ```
+//!
+//! # Invariants
+//!
+//! The names are those of the chapters' promises.
+//!
+//! - **Exactly once.** A write that is in both the snapshot and the stream would be applied twice, and one
+//!   that is in neither would be lost. So `start_snapshot` in `snapshot` puts the replica's cursor at the
+//!   current offset, and the host executes [`Output::BeginSnapshot`] before the data changes again.
+//! - **Keep until replaced.** A transfer can fail, so the replica keeps its data, replication ID and offset
+//!   until the whole snapshot has loaded. Only then does `adopt_snapshot` in `sync` take the new position.
+//! - **No gap, no repeat.** The next `PSYNC` continues from the replica's offset, so that offset must not
+//!   point into a command or a transaction. `Received` in `stream` holds an incomplete one without counting
+//!   it, and discards it when the link is lost.
+//! - **One copy of the stream.** All replicas read from one log, which is also the backlog. `fill` in `feed`
+//!   stops reading once a connection has 64 KiB of pending output, so a slow replica makes the log grow
+//!   instead of needing a copy of its own. `trim_log` keeps whatever the slowest cursor has not passed.
+//! - **Relays change nothing.** An offset must mean the same on every node of a tree, so `pass_on` in
+//!   `stream` forwards the master's bytes unchanged, and a replica adds none of its own, not even a `PING`.
+//! - **One connection, one history.** The stream cannot tell a replica that its master has a new replication
+//!   ID or other data; it takes another `PSYNC` to find out. So `upstream_changed` in `role` disconnects a
+//!   node's replicas when the node is promoted, continues under a new ID, or loads its master's snapshot.
+//!
+//! The simulator also checks the bookkeeping with [`Replication::check_invariants`]: for example, that the
+//! log and the buffered writes end at the node's offset, and that every cursor is inside the log.
+//!
+//! # Files
 //!
 //! | as a master, or as a replica with replicas of its own | |
 //! |---|---|
@@ -29,11 +100,10 @@
 //! | `heartbeat` | keepalives and timeouts |
 //! | `info`, `invariants` | what `INFO` and `ROLE` show; what must hold after every event |
 //!
-//! # One log
-//!
-//! The stream is stored in one shared log. Each replica has a cursor in it, from the start of its snapshot.
-//! Bytes go to a connection only when its output buffer is nearly empty, so a slow replica makes the log grow
-//! but needs no copy of its own.
+//! [`one_replica`]: crate::layers::one_replica
+//! [`offsets`]: crate::layers::offsets
+//! [`trees`]: crate::layers::trees
+//! [`Phase`]: crate::layers::one_replica::Phase
 //!
 //! # Differences from Redis
 //!
