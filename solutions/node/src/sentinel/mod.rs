@@ -1,13 +1,103 @@
-//! Sentinel mode (`--sentinel`).
+//! Sentinel mode (`--sentinel`): replaces a failed master with one of its replicas.
 //!
-//! A sentinel holds no data. It monitors masters, their replicas and other sentinels, and runs failovers. The
-//! layers of chapter 4 ([`crate::layers::watching`]) and chapter 5 ([`crate::layers::failover`]) make the
-//! decisions, and this module applies them.
+//! A sentinel holds no data. It monitors masters, their replicas and other sentinels. On its own it cannot
+//! tell a dead master from a broken link, and two sentinels that both acted could promote two replicas. So
+//! the sentinels first agree that the master is down, and then elect one leader to run the failover.
 //!
-//! The sentinel is a state machine: ticks, connection events and replies go in, and [`Output`]s come out. The
-//! node executes them in order, so all of this also runs in the simulator.
+//! The [`Sentinel`] is a state machine: ticks, connection events and replies go in, and [`Output`]s come out.
+//! The node executes them in order, and handles the sockets, the file and the clients (see `node::sentinel`),
+//! so all of this also runs in the simulator. The layers of chapters 4 and 5 make the decisions, which are
+//! the learner's exercises, and this module applies them.
 //!
-//! The node handles the sockets, the file and the clients; see `node::sentinel`.
+//! - [`crate::layers::watching`], exercises 4.1 to 4.9: probes, discovery, SDOWN, ODOWN and TILT. See
+//!   `book/src/ch04-is-the-master-down.md`.
+//! - [`crate::layers::failover`], exercises 5.1 to 5.8: votes, the choice of a replica, the stages and the
+//!   configuration epochs. See `book/src/ch05-failing-over.md`.
+//!
+//! The [`safeguards`](crate::layers::safeguards) add decisions that Redis does not make, and are not
+//! exercises.
+//!
+//! # States
+//!
+//! Each monitored process is an [`Instance`], and a [`Master`] holds the state of one master's group. An
+//! instance that gives no valid reply for `down-after-milliseconds` is subjectively down (SDOWN,
+//! `down_since`). A master in SDOWN is also objectively down (ODOWN, `odown_since`) while a quorum of
+//! sentinels, including this one, considers it down. ODOWN starts a failover in a new epoch, unless this
+//! sentinel has recently started one or voted for another candidate. The failover then goes through each
+//! [`Stage`]:
+//!
+//! | stage | ends when | otherwise |
+//! |---|---|---|
+//! | `WaitElection` | a majority, and at least the quorum, has voted for us | aborts after a timeout |
+//! | `ChooseReplica` | a replica qualifies | aborts |
+//! | `SendNoOne` | the replica is connected, and is sent `SLAVEOF NO ONE` | aborts after a timeout |
+//! | `WaitPromotion` | the replica's `INFO` reports the master role | aborts after a timeout |
+//! | `Rewire` | the other replicas that are up follow it | reconfigures the rest after a timeout |
+//! | `SwitchOver` | `switch_master` has rebuilt the group around the new master | |
+//!
+//! `book/src/ch05-failing-over.md#step-by-step` explains the stages. An operator's `SENTINEL FAILOVER` needs
+//! neither ODOWN nor votes. With `COORDINATED` it does need the votes, and asks the master to hand over.
+//!
+//! # A failover
+//!
+//! The simulator recorded this run in `book/src/traces/ch05-failover.json` (the messages, in words) and
+//! `ch05-log.json` (the events). It is shortened here, with the stages of s3 added. Times are in
+//! milliseconds.
+//!
+//! ```text
+//!  700  redis-1       crashes
+//! 1770  s3 → s1       is redis-1 down?                 +sdown
+//! 1771  s1 → s3       yes
+//! 1822  s3 → s1, s2   vote for me, epoch 1             +odown, +try-failover   WaitElection
+//! 1823  s1, s2 → s3   my vote is for s3
+//! 1905  s3                                             +elected-leader         ChooseReplica
+//! 1967  s3                                             +selected-slave         SendNoOne
+//! 2022  s3 → redis-3  become a master                                          WaitPromotion
+//! 2994  redis-3 → s3  I am a master
+//! 2995  s3 → s1, s2   redis-3 is the master, epoch 1   +promoted-slave         Rewire
+//! 3055  s3 → redis-2  replicate redis-3                +slave-reconf-sent
+//! 4010  redis-2 → s3  my link to redis-3 is up
+//! 4099  s3                                             +switch-master          SwitchOver
+//! ```
+//!
+//! The question and the vote request are both `SENTINEL is-master-down-by-addr`. The message at 2995 is a
+//! hello, and s1 and s2 switch to redis-3 as soon as it arrives, a second before their leader has finished.
+//!
+//! # Invariants
+//!
+//! The names are those of the chapters' promises.
+//!
+//! - **One vote per epoch**, for each master. A vote that is forgotten in a crash could be cast again, so
+//!   `vote` in `down_state` emits [`Output::Save`], and the node holds the reply until the file is durable.
+//!   If the save fails, the reply is an error instead of the vote, but a failover of this sentinel's own
+//!   continues.
+//! - **A majority of all.** `is_elected` in `failover` needs a majority of all known sentinels, including the
+//!   unreachable ones. Otherwise each side of a partition could elect a leader.
+//! - **Only forward after the promotion.** `SLAVEOF NO ONE` may be lost, so `master_address` names the
+//!   replica only from `Rewire` on. Clients may then write to it, so a timeout no longer aborts the failover.
+//!   A hello with a newer configuration can still end it.
+//! - **The greater epoch wins.** `promoted` in `failover` gives the new configuration the failover's epoch,
+//!   and `compare_claims` in `hello` adopts a configuration only if its epoch is greater. So a sentinel that
+//!   has missed a failover learns the new master, and its own hellos cannot bring back the old one.
+//! - **Patience before a correction.** A replica with the wrong role or master may be the work of a leader
+//!   whose hello has not arrived yet, so `correct` in `info_reply` waits before it reconfigures that replica.
+//! - **No judgement after a time jump.** After a pause or a clock jump, healthy instances can look silent. So
+//!   in [`Tilt`] mode, `tick_master` keeps probing, but changes no down state and advances no failover. The
+//!   sentinel still votes, and still adopts newer configurations.
+//!
+//! # Files
+//!
+//! | files | subject |
+//! |---|---|
+//! | `instance`, `links`, `hostnames` | what is known about an instance, and the connections to it |
+//! | `info_reply`, `hello` | discovery, reported roles, and other sentinels' configurations |
+//! | `down_state` | SDOWN, ODOWN and votes |
+//! | `failover`, `manual_failover`, `coordinated_failover` | the stages, and `SENTINEL FAILOVER` |
+//! | `replica_selection`, `data_lineage` | which replica to promote, and which ones hold the group's data |
+//! | `master_restart`, `restart_info` | a master that has restarted without its data |
+//! | `commands`, `instance_fields` | the subcommands of `SENTINEL`, and their replies |
+//! | `settings`, `own_settings` | the settings, and their lines in the file |
+//! | `events`, `scripts`, `date` | events, notification and reconfiguration scripts, and dates in the log |
 //!
 //! # Differences from Redis
 //!
