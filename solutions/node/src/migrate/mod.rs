@@ -1,18 +1,87 @@
 //! `MIGRATE` as a state machine: sends keys to another node, and deletes them once that node has them.
 //!
-//! The keys are sent as `RESTORE` commands over a cached connection. Each key that the target accepts is
-//! deleted here, and a `DEL` is propagated.
+//! The keys are sent as `RESTORE` commands (`RESTORE-ASKING` in a cluster). Until the reply arrives, a key
+//! may exist on both nodes, and a write to the local copy would be lost when that copy is deleted. Redis
+//! prevents this by blocking until the last reply arrives. Here the node keeps serving, so it has to protect
+//! these *in-flight keys*. Chapter 8 shows where `MIGRATE` fits into [a slot migration][steps]; links to the
+//! book work while `cargo workbook start` serves it.
 //!
 //! Events are methods of [`Migrations`]. Connections, deletions and replies are [`Output`]s for the host.
 //!
-//! # Concurrent commands
+//! # States
 //!
-//! Redis blocks until the last reply arrives, with the command's timeout for each step. Here only the client
-//! that sent `MIGRATE` waits. So that no write is lost, a command that may write an *in-flight key* is
-//! postponed, along with its client's later commands. Reads are served: the local value is authoritative
-//! until the key is deleted, and no client is redirected for a key that exists here. A blocked client that
-//! would write an in-flight key keeps its position and is retried afterwards. A key that expires or is
-//! evicted meanwhile is deleted only here, as if `MIGRATE` had finished a moment earlier.
+//! Each `MIGRATE` that finds a key is one [`Migration`]. No enum names its states, but it passes through
+//! these:
+//!
+//! 1. **Connecting.** [`Migration::new`] serialises the keys, and [`Migrations::begin`] marks them as in
+//!    flight. Unless a connection to the target is cached, [`Output::Connect`] asks the host for one, and the
+//!    migration waits for it in `Migrations::running`.
+//! 2. **Waiting for replies**, still in `running`. [`Migrations::connected`] sends one pipeline: `AUTH` and
+//!    `SELECT` if they are needed, and then a `RESTORE` for each key. If a cached connection closes before
+//!    any reply, the migration is sent once more on a new one, because the target may have closed the old one
+//!    long ago.
+//! 3. **Finished**, after the last reply, a timeout or a lost connection ([`Ended`]). The command's timeout
+//!    applies to each step, not to the whole transfer. On [`Output::Finished`], the host deletes the accepted
+//!    keys (not with `COPY`), propagates a `DEL` for them, and answers the client with `OK` or the first
+//!    error.
+//! 4. **Deferred** instead of finished (`Migrations::deferred`), if the target has accepted keys while this
+//!    master's writes are paused. Deleting them is a write, so they stay in flight, and the migration
+//!    finishes after the pause.
+//!
+//! After the last reply, the connection is cached in `Migrations::idle` for [`CACHE_TTL`], if there is room.
+//!
+//! # Invariants
+//!
+//! - **A migration deletes a key only after the target has accepted it**, because the local copy may
+//!   otherwise be the only one. `receive_one` in `transfer.rs` adds a key to `Migration::arrived` when its
+//!   `RESTORE` succeeds, unless `AUTH` or `SELECT` has failed and the key may be in the wrong database. The
+//!   converse does not hold: after a timeout both nodes may have the key, and [a deleted key can come
+//!   back][timeout].
+//! - **A write to an in-flight key waits.** The value has already been serialised, so the target would not
+//!   get the change. The host asks [`Migrations::conflicts`] before it runs a command, and postpones the
+//!   command along with its client's later ones. A blocked client that would write such a key keeps its
+//!   position, and is retried afterwards. The check looks up keys in the client's selected database, so it
+//!   misses `COPY source destination DB n REPLACE` from another one.
+//! - **The local value is authoritative until it is deleted.** So reads are served, and a key that still
+//!   exists here gets no `ASK`. A key that expires or is evicted meanwhile is deleted only here, as if
+//!   `MIGRATE` had finished a moment earlier.
+//!
+//! # A write during a migration
+//!
+//! This is shortened from "An in-flight key blocks writes, but not reads" in
+//! `solutions/node/tests/transcripts/migrate.txt`. `mover` and `writer` are clients of the source, 7000. `>`
+//! sends commands, `<` reads pending replies, and the comments are added here.
+//!
+//! ```text
+//! 7000> MSET a 1 b 1
+//! hold 7001 7000                                        # The target's replies are delayed.
+//! mover> MIGRATE 127.0.0.1 7001 a 0 1000  ⇒ (nothing)   # RESTORE is sent, and a is in flight.
+//! 7000> GET a; SET b 2                    ⇒ $1 1 +OK    # A read of a and a write to b are served.
+//! writer> APPEND a x; PING                ⇒ (nothing)   # APPEND waits, and PING waits behind it.
+//! release 7001 7000                                     # The replies arrive, and 7000 deletes a.
+//! mover<                                  ⇒ +OK
+//! writer<                                 ⇒ :1 +PONG    # APPEND has created a new key.
+//! 7001> GET a                             ⇒ $1 1        # The target has the value that was sent.
+//! ```
+//!
+//! These two nodes are not in a cluster. In a migrating slot, the postponed `APPEND` would be routed again,
+//! find no key, and be [redirected with `ASK`][ask].
+//!
+//! # Files and exercises
+//!
+//! | file | subject |
+//! |---|---|
+//! | `mod.rs` | the migrations in progress, the in-flight keys and the cache of connections |
+//! | `request.rs` | the command's arguments |
+//! | `transfer.rs` | one migration: its commands, the target's replies, and the retry |
+//! | `node/migrate.rs` (the host) | connections, deletions, and which commands must wait |
+//!
+//! No decision in this module is an exercise. The learner writes those around it: the redirections during a
+//! migration (exercise 8.3), `CLUSTER SETSLOT` (8.5), and the steps of the tool that sends `MIGRATE` (8.7).
+//!
+//! [steps]: http://localhost:3000/ch08-redirection.html#moving-one-slot
+//! [timeout]: http://localhost:3000/ch08-redirection.html#migrate-timeout
+//! [ask]: http://localhost:3000/ch08-redirection.html#a-slot-on-the-move
 //!
 //! # Differences from Redis
 //!
