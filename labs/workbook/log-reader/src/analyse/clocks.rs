@@ -49,6 +49,14 @@ struct Sample {
 
 /// Moves the lines after a clock was set back, so that they follow the earlier ones. Returns the time that is
 /// added to each such log in the end. Each log's steps must be in their order.
+///
+/// Here the time goes back by almost 50 minutes, so the third line moves to 11:00:20:
+///
+/// ```text
+/// s1  10:00:02.000  -sdown master shop 10.0.0.1 6379
+/// s1  10:50:00.000  +sdown master shop 10.0.0.1 6379
+/// s1  10:00:20.000  -sdown master shop 10.0.0.1 6379
+/// ```
 pub(crate) fn undo_setbacks(steps: &mut [Step]) -> BTreeMap<LogId, i64> {
     let (mut latest, mut added) = (BTreeMap::new(), BTreeMap::new());
     for step in steps.iter_mut().filter(|step| step.entry.role != Role::Child) {
@@ -108,6 +116,11 @@ fn compare(steps: &[Step]) -> BTreeMap<(LogId, LogId), Vec<Sample>> {
     let mut pairs = BTreeMap::<_, Vec<Sample>>::new();
     for mut lines in events.into_values() {
         // An event that has happened twice cannot be matched.
+        // ```text
+        // s1  10:00:01.000  +sdown master shop 10.0.0.1 6379
+        // s1  10:00:40.000  +sdown master shop 10.0.0.1 6379
+        // s2  10:00:40.000  +sdown master shop 10.0.0.1 6379
+        // ```
         if lines.iter().map(|line| line.log).collect::<BTreeSet<_>>().len() < lines.len() {
             continue;
         }
@@ -124,6 +137,12 @@ fn compare(steps: &[Step]) -> BTreeMap<(LogId, LogId), Vec<Sample>> {
     pairs
 }
 
+/// The event that other logs may have too. These lines both become `Shared::Epoch(7)`:
+///
+/// ```text
+/// node-4  21:03:32.112  Starting a failover election for epoch 7.
+/// node-1  21:03:32.112  Failover auth granted to a8d9db1c… for epoch 7
+/// ```
 fn shared_event(step: &Step) -> Option<Shared<'_>> {
     Some(match step.event() {
         // Every stream begins at 1, and a repeated request has no single time.
@@ -155,12 +174,23 @@ fn difference(samples: &[Sample]) -> Option<i64> {
     gaps.sort_unstable();
     let median = gaps[gaps.len() / 2];
 
+    // One event is enough if the gap is that of two time zones, here five hours:
+    // ```text
+    // node-2  13:29:57.001  Failover auth granted to 2f737276… (127.0.1.14:31060) for epoch 7
+    // node-3  08:29:57.001  Failover auth granted to 2f737276… (127.0.1.14:31060) for epoch 7
+    // ```
     let zone = (median + ZONE / 2).div_euclid(ZONE) * ZONE;
     let in_zone = gaps.iter().filter(|gap| (*gap - zone).abs() < 2 * MIN_SKEW).count();
     if zone != 0 && zone.abs() <= MAX_ZONES && 2 * in_zone > gaps.len() {
         return Some(zone);
     }
 
+    // Any other gap must recur, but s2 logs its two events at once, so it may only have been cut off:
+    // ```text
+    // s1  10:00:02.000  +switch-master shop 10.0.0.1 6379 10.0.0.2 6379
+    // s2  10:00:40.000  +new-epoch 1
+    // s2  10:00:40.000  +switch-master shop 10.0.0.1 6379 10.0.0.2 6379
+    // ```
     let is_separate = |other: &Sample| {
         let apart = other.time - samples[0].time;
         apart.abs() >= BURST && (apart + other.gap - samples[0].gap).abs() >= BURST

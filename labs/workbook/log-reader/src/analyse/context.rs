@@ -95,7 +95,12 @@ impl Elections {
             }
             Event::Cluster(Cluster::Manual { .. } | Cluster::Stalled(_)) => self.is_candidate = Some(true),
             // A replica plans its first election as soon as it has flagged its own master. A later one can
-            // follow the flag of any node.
+            // follow the flag of any node. These lines show that the master of node-4 is c7b22765:
+            // ```text
+            // node-4  21:03:28.478  Connection with master lost.
+            // node-4  21:03:31.273  FAIL message received from bac496c0… about c7b22765…
+            // node-4  21:03:31.306  Start of election delayed for 708 milliseconds (rank #0, offset 0).
+            // ```
             Event::Cluster(Cluster::Scheduled { .. }) => {
                 let is_first = self.is_candidate.replace(true) == Some(false);
                 return self.flagged.pop().filter(|_| is_first && self.flagged.is_empty()).map(|(_, id)| id);
@@ -117,11 +122,21 @@ impl Replication {
     ) -> Option<RoleChange> {
         let has_master_role = step.entry.role == Role::Master;
         match step.event() {
+            // Outside a cluster, a node that connects this late has been a master, so it is demoted:
+            // ```text
+            // a  10:00:00.000  Ready to accept connections
+            // a  10:00:30.000  Connecting to MASTER 10.0.0.2:6379
+            // ```
             Event::Replica(Replica::Connecting { master }) => {
                 let was_alone = self.ready_at.take().is_some_and(|ready| step.time - ready > MOMENT);
                 self.has_served |= was_alone && !life.is_in_cluster && step.entry.role != Role::Unknown;
                 self.connect(master)
             }
+            // So soon after a start, a master's role counts only if the previous process was a master:
+            // ```text
+            // a  10:00:09.000  Ready to accept connections
+            // a  10:00:09.000  Configuration change detected. Reconfiguring myself as a replica of bbbbbbbb…
+            // ```
             Event::Cluster(Cluster::Reconfigured { master } | Cluster::Migrating { master }) => {
                 let is_starting = self.ready_at.is_some_and(|ready| step.time - ready <= MOMENT);
                 self.has_served |=
@@ -135,7 +150,11 @@ impl Replication {
 
             Event::Cluster(Cluster::Won) => self.promote(Cause::Election),
             Event::Cluster(Cluster::Takeover) => self.promote(Cause::Takeover),
-            // The log may begin after the victory.
+            // The log may begin after the victory. Whichever of these lines it has first is the promotion:
+            // ```text
+            // node-4  21:03:32.113  Failover election won: I'm the new master.
+            // node-4  21:03:32.113  configEpoch set to 7 after successful failover
+            // ```
             Event::Cluster(Cluster::ConfigEpoch { .. }) if !self.has_served => self.promote(Cause::Election),
             Event::Replica(Replica::MasterMode { cause, .. }) if !self.has_served => self.promote(*cause),
             // After a command, a later line names the client. After `CLUSTER RESET`, Redis logs nothing else.
@@ -157,6 +176,10 @@ impl Replication {
         self.last_role = LastRole::Replica;
         match &mut self.master {
             // The line before has named this master by its ID.
+            // ```text
+            // node-0  21:03:34.207  Configuration change detected. … a replica of a8d9db1c…
+            // node-0  21:03:34.207  Connecting to MASTER 127.0.0.1:21124
+            // ```
             Some(Peer { address: unknown @ None, .. }) => *unknown = Some(address.clone()),
             Some(Peer { address: Some(known), .. }) if known == address => {}
             _ => return self.turn_to(Peer::at(address.clone())),
@@ -164,6 +187,12 @@ impl Replication {
         None
     }
 
+    /// A node that has served as a master is demoted, and a replica is redirected, as by the second line:
+    ///
+    /// ```text
+    /// redis-0  13:19:50.517  Connecting to MASTER 127.0.1.12:31030
+    /// redis-0  13:19:50.627  Connecting to MASTER 127.0.1.11:31030
+    /// ```
     fn turn_to(&mut self, master: Peer) -> Option<RoleChange> {
         let had_master = self.master.replace(master.clone()).is_some();
         self.is_cut_off = false;
@@ -185,6 +214,13 @@ impl Replication {
     }
 
     /// Reads a line that changes no role, but may reveal it.
+    ///
+    /// The first line shows that `a` serves as a master, so the second will be a demotion:
+    ///
+    /// ```text
+    /// a  10:00:00.000  Replica 10.0.0.2:6379 asks for synchronization
+    /// a  10:00:30.000  Connecting to MASTER 10.0.0.2:6379
+    /// ```
     fn read_link(&mut self, step: &Step) {
         let has_master_role = step.entry.role == Role::Master;
         match step.event() {
@@ -203,6 +239,10 @@ impl Replication {
                 self.is_stepping_down = false;
             }
             // A replica that is promoted closes the link itself.
+            // ```text
+            // node-4  23:59:57.018  Failover election won: I'm the new primary.
+            // node-4  23:59:57.018  Connection with primary lost.
+            // ```
             event => self.is_cut_off |= event.is_link_failure() && !has_master_role && !self.has_served,
         }
         if self.has_served {
@@ -213,6 +253,12 @@ impl Replication {
 
 /// Whether a node offers its history because of `REPLICAOF`, and not because it has just started. Redis 5
 /// logs the command before its first attempt to connect, and Redis 6 after.
+///
+/// ```text
+/// orders  13:19:49.519  Before turning into a replica, using my own primary parameters …
+/// orders  13:19:49.519  Connecting to PRIMARY 127.0.1.12:31020
+/// orders  13:19:49.519  REPLICAOF 127.0.1.12:31020 enabled (user request from …)
+/// ```
 fn is_told_to_follow<'a>(later: impl Iterator<Item = &'a Event>) -> bool {
     let mut has_connected = false;
     for event in later {
@@ -228,6 +274,13 @@ fn is_told_to_follow<'a>(later: impl Iterator<Item = &'a Event>) -> bool {
 }
 
 /// The cause of a promotion, if the node logs it before it becomes a replica again.
+///
+/// The first line is the promotion, and the second shows that a sentinel has caused it:
+///
+/// ```text
+/// redis-1  13:18:53.171  Setting secondary replication ID to da530361…, valid up to offset: 68194. …
+/// redis-1  13:18:53.171  MASTER MODE enabled (user request from '… name=sentinel-adef8b61-cmd …')
+/// ```
 fn logged_cause<'a>(later: impl Iterator<Item = &'a Event>) -> Option<Cause> {
     for event in later {
         match event {

@@ -63,6 +63,11 @@ impl Failover {
 
     /// Whether the epochs, or the order in one sentinel's log, show that this failover came first. Both must
     /// be of one master's name or shard.
+    ///
+    /// ```text
+    /// sentinel-0  13:18:54.040  +switch-master mymaster 127.0.1.11 31030 127.0.1.12 31030
+    /// sentinel-0  13:19:50.628  +switch-master mymaster 127.0.1.12 31030 127.0.1.11 31030
+    /// ```
     pub(crate) fn precedes(&self, other: &Failover) -> bool {
         let is_logged_first = |(log, step)| other.witnesses.get(log).is_some_and(|later| step < later);
         match self.epoch.zip(other.epoch) {
@@ -114,6 +119,14 @@ pub(crate) fn find(steps: &[Step], identities: &Identities, has_one_clock: bool)
 }
 
 /// The promotions that nodes have logged about themselves.
+///
+/// The second line is the promotion, and each of the others gives its epoch:
+///
+/// ```text
+/// node-4  21:03:32.112  Starting a failover election for epoch 7.
+/// node-4  21:03:32.113  Failover election won: I'm the new master.
+/// node-4  21:03:32.113  configEpoch set to 7 after successful failover
+/// ```
 fn own_reports(steps: &[Step], identities: &Identities) -> Vec<Failover> {
     let mut reports = Vec::<Failover>::new();
     let mut latest = BTreeMap::new();
@@ -137,6 +150,13 @@ fn own_reports(steps: &[Step], identities: &Identities) -> Vec<Failover> {
 }
 
 /// Since Redis 7.2, every cluster node logs a failover when it sees the old master return as a replica.
+///
+/// The epoch shows that these lines report the same one:
+///
+/// ```text
+/// node-6  13:30:16.697  configEpoch set to 9 after successful failover
+/// node-2  13:30:16.720  A failover occurred in shard … to node 28153f5a… (…) with a config epoch of 9
+/// ```
 fn add_successions(failovers: &mut Vec<Failover>, steps: &[Step], identities: &Identities) {
     let mut by_epoch: BTreeMap<u64, usize> =
         failovers.iter().zip(0..).filter_map(|(one, index)| Some((one.epoch?, index))).collect();
@@ -184,6 +204,13 @@ struct Progress<'a> {
     least_epoch: u64,
 }
 
+/// A leader confirms a promotion with the second line, so its own switch is not another report:
+///
+/// ```text
+/// sentinel-1  13:18:52.945  +try-failover master mymaster 127.0.1.11 31030
+/// sentinel-1  13:18:53.967  +promoted-slave slave 127.0.1.12:31030 … @ mymaster 127.0.1.11 31030
+/// sentinel-1  13:18:54.035  +switch-master mymaster 127.0.1.11 31030 127.0.1.12 31030
+/// ```
 fn sentinels_reports(steps: &[Step], identities: &Identities) -> Vec<Reports> {
     let mut reports = BTreeMap::<(&str, &Address), Reports>::new();
     let mut sentinels = BTreeMap::<(LogId, &str), Progress<'_>>::new();
@@ -204,6 +231,10 @@ fn sentinels_reports(steps: &[Step], identities: &Identities) -> Vec<Reports> {
                 progress.least_epoch = progress.attempt.unwrap_or(progress.least_epoch);
                 let report = report(replica, progress.attempt.take());
                 // `SENTINEL FAILOVER` needs no votes, so an epoch can have two leaders.
+                // ```text
+                // s1  10:00:02.000  +promoted-slave slave 10.0.0.2:6379 … @ shop 10.0.0.1 6379
+                // s2  10:00:02.000  +promoted-slave slave 10.0.0.2:6379 … @ shop 10.0.0.1 6379
+                // ```
                 match confirmed.last_mut() {
                     Some(known) if known.has_epoch_of(&report) => known.absorb(steps, report),
                     _ => confirmed.push(report),
@@ -216,7 +247,12 @@ fn sentinels_reports(steps: &[Step], identities: &Identities) -> Vec<Reports> {
                     Some((replica, index)) if replica == new => reports.confirmed[index].lines.push(id),
                     // A sentinel also logs a switch if only the epoch or the address's spelling is new.
                     _ if node_at(new) == node_at(&master.address) => {}
-                    // The sentinels' epoch is that of this failover only if no other lies in between.
+                    // The sentinels' epoch is that of this failover only if no other lies in between. If this
+                    // is the log's first switch, it gets no epoch:
+                    // ```text
+                    // s1  10:00:03.000  +new-epoch 4
+                    // s1  10:00:04.000  +switch-master shop 10.0.0.3 6379 10.0.0.2 6379
+                    // ```
                     _ => {
                         progress.least_epoch = progress.least_epoch.saturating_add(1);
                         let epoch = step.context.epoch.filter(|epoch| *epoch == progress.least_epoch);
@@ -232,6 +268,11 @@ fn sentinels_reports(steps: &[Step], identities: &Identities) -> Vec<Reports> {
 
 impl Reports {
     /// Returns one failover for each promotion.
+    ///
+    /// ```text
+    /// sentinel-1  13:18:53.967  +promoted-slave slave 127.0.1.12:31030 … @ mymaster 127.0.1.11 31030
+    /// sentinel-0  13:18:54.040  +switch-master mymaster 127.0.1.11 31030 127.0.1.12 31030
+    /// ```
     fn merge(self, steps: &[Step]) -> Vec<Failover> {
         let Reports { confirmed: mut failovers, mut heard } = self;
 
@@ -253,7 +294,11 @@ impl Reports {
 
         // The others come from a sentinel that was cut off, or they are about a leader whose log is missing.
         // A failover keeps the epoch and the old master of its first report, so those with an epoch come
-        // first.
+        // first. These two reports are one failover:
+        // ```text
+        // s1  10:00:03.000  +switch-master shop 10.0.0.1 6379 10.0.0.2 6379
+        // s2  10:08:20.000  +switch-master shop 10.0.0.1 6379 10.0.0.2 6379
+        // ```
         unmatched.sort_by_key(|report| report.epoch.is_none());
         for report in unmatched {
             match find_same(&mut failovers, &report, steps) {
@@ -266,6 +311,14 @@ impl Reports {
 }
 
 /// The nearest failover that a sentinel's report can be about. A sentinel reports each one only once.
+///
+/// The third line takes the promotion by s2, so the first must be about an earlier one:
+///
+/// ```text
+/// s1  10:00:02.000  +switch-master shop 10.0.0.1 6379 10.0.0.3 6379
+/// s2  10:00:09.000  +promoted-slave slave 10.0.0.3:6379 10.0.0.3 6379 @ shop 10.0.0.2 6379
+/// s1  10:00:09.000  +switch-master shop 10.0.0.2 6379 10.0.0.3 6379
+/// ```
 fn find_same<'f>(
     failovers: &'f mut [Failover],
     report: &Failover,
@@ -289,6 +342,11 @@ struct Pair {
 
 /// Adds each promotion that a node has logged to the sentinels' failover that has caused it. Returns those
 /// that cannot belong to any. Clocks may differ by `max_skew`, and the failovers must be sorted.
+///
+/// ```text
+/// redis-1     13:18:53.171  MASTER MODE enabled (… laddr=127.0.1.12:31030 … name=sentinel-adef8b61-cmd …)
+/// sentinel-1  13:18:53.967  +promoted-slave slave 127.0.1.12:31030 … @ mymaster 127.0.1.11 31030
+/// ```
 fn add_promotions(
     failovers: &mut [Failover],
     steps: &[Step],

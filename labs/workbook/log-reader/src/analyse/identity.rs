@@ -112,6 +112,13 @@ impl Identities {
     }
 
     /// The IDs that other nodes have seen at the address of a log.
+    ///
+    /// These lines show that 5f1138c4 is sentinel-2:
+    ///
+    /// ```text
+    /// sentinel-2  21:03:24.780  Running mode=sentinel, port=21164.
+    /// sentinel-1  21:03:26.800  +sentinel sentinel 5f1138c4… 127.0.0.1 21164 @ mymaster 127.0.0.1 21160
+    /// ```
     fn ids_by_address<'a>(
         &self,
         lines: Lines<'a>,

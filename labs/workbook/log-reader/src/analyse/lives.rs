@@ -41,6 +41,13 @@ pub(crate) fn find(steps: &mut [Step]) -> Vec<Life> {
 
 impl Current {
     /// Whether `step` is from a new process. The PID cannot always tell, because in a container it is 1.
+    ///
+    /// A start-up line follows ordinary work here, so it begins a new life even with the same PID:
+    ///
+    /// ```text
+    /// master  21:03:12.714  Synchronization with replica 127.0.0.1:21001 succeeded
+    /// master  21:03:20.727  Running mode=standalone, port=21000.
+    /// ```
     fn ends_before(&self, step: &Step, previous: &Step) -> bool {
         let Event::Server(event) = step.event() else { return false };
         let is_other_process = step.entry.process != self.process && step.entry.role != Role::Child;
@@ -50,6 +57,12 @@ impl Current {
         step.event().is_preamble() && (is_other_process || is_repeated || is_late)
     }
 
+    /// Adds a step to its life. This one `is_empty`, because no `DB loaded from …` lies between these lines:
+    ///
+    /// ```text
+    /// master  21:03:20.730  Server initialized
+    /// master  21:03:20.731  Ready to accept connections
+    /// ```
     fn read(&mut self, life: &mut Life, id: StepId, step: &Step) {
         life.steps.push(id);
         match step.event() {
@@ -67,6 +80,10 @@ impl Current {
                 life.exit = life.exit.or(Some(id));
             }
             // A shutdown can fail, and a server can survive an error.
+            // ```text
+            // a  10:00:00.000  User requested shutdown...
+            // a  10:00:30.000  Connection with master lost.
+            // ```
             Event::Replica(_) | Event::Cluster(_) => life.exit = None,
             _ => {}
         }

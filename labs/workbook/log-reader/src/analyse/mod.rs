@@ -6,6 +6,10 @@
 //! | `lives`, `context`, `requests`, `responses` | follow each process by itself |
 //! | `identity` | find the log behind an ID or an address |
 //! | `syncs`, `failovers`, `outages` | join the lines that report one of these |
+//!
+//! Each heuristic shows the lines that it is about, as the log's name, the time and the message. `…` stands
+//! for omitted text, such as the rest of an ID. Lines from 10:00 to 10:59 are made up, in the wording of real
+//! servers. The others come from the tests' logs, most of them from `../recorded/`.
 
 mod clocks;
 mod context;

@@ -30,6 +30,12 @@ pub(crate) fn merge(steps: &mut [Step]) {
 }
 
 /// Among the lines of one millisecond, a request precedes its reply, and a reply its effect.
+///
+/// ```text
+/// redis-0  13:19:04.152  Trying a partial resynchronization (request da530361…:68194).
+/// redis-1  13:19:04.152  Replica 127.0.1.13:31030 asks for synchronization
+/// redis-0  13:19:04.152  Successful partial resynchronization with master.
+/// ```
 fn rank(event: &Event) -> u8 {
     match event {
         Event::Action(_) => 0,
@@ -46,7 +52,13 @@ fn rank(event: &Event) -> u8 {
 
 /// Takes the routine lines out of the steps, and returns them.
 pub(crate) fn take_routine(steps: &mut Vec<Step>) -> Vec<Step> {
-    // Stopping all nodes breaks every link, and that is no incident.
+    // Stopping all nodes breaks every link, and that is no incident. The steps count again from the third
+    // line:
+    // ```text
+    // you      10:00:00.000  You: down
+    // replica  10:00:00.000  Connection with master lost.
+    // master   10:00:30.000  Running mode=standalone, port=7000.
+    // ```
     let mut is_stopping = false;
     steps.retain(|step| {
         is_stopping =
@@ -61,6 +73,12 @@ pub(crate) fn take_routine(steps: &mut Vec<Step>) -> Vec<Step> {
 }
 
 /// A crash report is dozens of warnings. Its first line says what has happened, so the others are routine.
+///
+/// ```text
+/// a  10:00:01.000  Redis 7.0.15 crashed by signal: 11, si_code: 1
+/// a  10:00:01.000  Accessing address: 0x10
+/// a  10:00:02.000  Bio thread for job type #0 terminated
+/// ```
 fn shorten_crash_reports(steps: &mut [Step]) {
     let mut crashed_at = BTreeMap::new();
     for Step { entry, time, .. } in steps {
@@ -76,6 +94,14 @@ fn shorten_crash_reports(steps: &mut [Step]) {
 }
 
 /// The index from which the logs show only that several nodes are being stopped together.
+///
+/// If the logs end with these lines, it is the index of the first:
+///
+/// ```text
+/// master   10:00:00.000  User requested shutdown...
+/// replica  10:00:00.000  Connection with master lost.
+/// replica  10:00:01.000  User requested shutdown...
+/// ```
 fn final_shutdown(steps: &[Step]) -> usize {
     let Some(last) = steps.last() else { return 0 };
     let is_shutdown = |step: &Step| *step.event() == Event::Server(Server::Shutdown);

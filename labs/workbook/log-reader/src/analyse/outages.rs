@@ -88,6 +88,11 @@ impl Observer {
             self.life = step.life;
 
             // A cluster node may have saved its flags, and may still log that it clears one.
+            // ```text
+            // a  10:00:01.000  Marking node bbbbbbbb… as failing (quorum reached).
+            // a  10:00:09.000  Server initialized
+            // a  10:00:12.000  Clear FAIL state for node bbbbbbbb…: replica is reachable again.
+            // ```
             self.open.retain(|subject, outage| {
                 self.outages[*outage].end = End::Forgotten;
                 matches!(subject, Subject::Member(_))
@@ -100,6 +105,10 @@ impl Observer {
         }
 
         // A replica stops trying when it is promoted, or follows another master. A flag outlasts the latter.
+        // ```text
+        // node-4  21:03:31.273  FAIL message received from bac496c0… about c7b22765…
+        // node-4  21:03:32.113  Failover election won: I'm the new master.
+        // ```
         if matches!(step.context.change, Some(RoleChange::Promoted(_) | RoleChange::Redirected(_))) {
             let master = own_master(identities, step);
             let is_flagged =
@@ -137,6 +146,13 @@ impl Observer {
         }
     }
 
+    /// These lines are the `flag`, the `attempt` and an obstacle of one outage, which stays open:
+    ///
+    /// ```text
+    /// host-c  13:18:51.712  +sdown master carts 127.0.1.11 31021
+    /// host-c  13:18:51.794  +try-failover master carts 127.0.1.11 31021
+    /// host-c  13:18:51.972  -failover-abort-no-good-slave master carts 127.0.1.11 31021
+    /// ```
     fn read_sentinel(&mut self, id: StepId, step: &Step, event: &Sentinel) {
         let subject = |master: &Monitored| Subject::Monitored(master.clone());
         match event {
@@ -147,7 +163,12 @@ impl Observer {
             }
             Sentinel::Up(master) => self.end(&subject(master), End::Recovered(id)),
             Sentinel::Reset(master) => self.end(&subject(master), End::Forgotten),
-            // During a failover of its own, a sentinel may name the promoted replica as the old master.
+            // During a failover of its own, a sentinel may name the promoted replica as the old master. So
+            // the name is enough to end this outage:
+            // ```text
+            // s1  10:00:01.000  +sdown master shop 10.0.0.1 6379
+            // s1  10:00:09.000  +switch-master shop 10.0.0.2 6379 10.0.0.3 6379
+            // ```
             Sentinel::Switch { master, .. } => {
                 let is_same =
                     |open: &&Subject| matches!(open, Subject::Monitored(it) if it.name == master.name);
@@ -167,6 +188,13 @@ impl Observer {
         }
     }
 
+    /// A replica's lines about its election name no node, so they belong to an outage of its own master:
+    ///
+    /// ```text
+    /// node-5  21:03:27.063  Forced failover user request accepted.
+    /// node-5  21:03:27.063  Starting a failover election for epoch 7.
+    /// node-5  21:03:31.139  Currently unable to failover: Failover attempt expired.
+    /// ```
     fn read_cluster(&mut self, identities: &Identities, id: StepId, step: &Step, event: &Cluster) {
         let member = |peer| identities.of_peer(peer, step).map(Subject::Member);
         match event {

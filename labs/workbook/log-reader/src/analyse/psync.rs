@@ -68,6 +68,14 @@ impl Request {
     }
 
     /// Whether the log has the request, and nothing in the two records contradicts that this is its response.
+    ///
+    /// Here both sides have the offset 54, and both report a full sync:
+    ///
+    /// ```text
+    /// node-0  21:03:34.209  Trying a partial resynchronization (request f98be267…:54).
+    /// node-4  21:03:34.210  Partial resynchronization not accepted: … was 54, but I can reply up to 1
+    /// node-0  21:03:34.210  Full resync from master: f592f7ae…:0
+    /// ```
     pub(crate) fn fits(&self, response: &Response) -> bool {
         let is_other_master =
             self.history.is_some() && response.history.is_some() && self.history != response.history;

@@ -51,6 +51,14 @@ impl Collector<'_> {
         }
     }
 
+    /// Adds a line to the current request. These are its `step`, its `reply` and the step at which it is
+    /// `done`:
+    ///
+    /// ```text
+    /// node-0  21:03:34.209  Trying a partial resynchronization (request f98be267…:54).
+    /// node-0  21:03:34.210  Full resync from master: f592f7ae…:0
+    /// node-0  21:03:34.213  MASTER <-> REPLICA sync: Finished with success
+    /// ```
     fn read_replica(&mut self, event: &Replica, id: StepId) {
         use Replica::{FullSync, FullSyncDone, PartialSyncDone, SnapshotSize};
         let is_open = self.current.as_ref().is_some_and(|request| request.done.is_none());
@@ -80,13 +88,23 @@ impl Collector<'_> {
             Replica::KeysLoaded { keys } if is_open => request.keys = Some(*keys),
             FullSyncDone | PartialSyncDone => {
                 // After a partial resynchronisation, another line follows if the master has another ID.
+                // ```text
+                // redis-0  13:19:04.152  Successful partial resynchronization with master.
+                // redis-0  13:19:04.152  Master replication ID changed to 1248099d…
+                // ```
                 if !request.is_full && request.history.is_none() {
                     request.history = request.position.as_ref().map(|(offered, _)| offered.clone());
                 }
                 request.done = Some(id);
                 self.past = Past { has_synced: true, ..Past::default() };
             }
-            // A later reply comes on another connection, unless the request was repeated on that one.
+            // A later reply comes on another connection, unless the request was repeated on that one. So the
+            // third line does not answer the first:
+            // ```text
+            // a  10:00:01.000  Trying a partial resynchronization (request ab:500).
+            // a  10:00:02.000  Connecting to MASTER 10.0.0.2:6379
+            // a  10:00:03.000  Full resync from master: cd:900
+            // ```
             Replica::Connecting { .. } => {
                 let asked = &self.steps[request.step];
                 if asked.entry.count == 1 || asked.end() < self.steps[id].time {

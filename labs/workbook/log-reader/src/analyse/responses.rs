@@ -52,6 +52,12 @@ pub(crate) fn collect(steps: &[Step], lives: &[Life], requests: &[Request]) -> V
 }
 
 impl Data {
+    /// Notes where the data comes from. This request is answered from `Origin::Files`:
+    ///
+    /// ```text
+    /// valkey  13:19:06.845  DB loaded from disk: 0.010 seconds
+    /// valkey  13:19:07.643  Replica 127.0.1.12:31040 asks for synchronization
+    /// ```
     fn read(&mut self, life: &Life, id: StepId, step: &Step) {
         self.is_promoted |= step.is_promotion();
         match step.event() {
@@ -64,6 +70,13 @@ impl Data {
         }
     }
 
+    /// The first line shows that node-4 had followed a master, so it answers from `Origin::Promotion`:
+    ///
+    /// ```text
+    /// node-4  21:03:28.478  Connection with master lost.
+    /// node-4  21:03:32.113  Failover election won: I'm the new master.
+    /// node-4  21:03:34.210  Replica 127.0.0.1:21120 asks for synchronization
+    /// ```
     fn origin(&self) -> Origin {
         match self.loaded {
             Origin::Unknown if self.is_promoted && self.has_followed => Origin::Promotion,
@@ -77,12 +90,22 @@ impl Data {
 impl Replicas {
     fn read(&mut self, data: &Data, id: StepId, event: &Event) {
         // A master without a backlog takes a new ID when a replica asks, and replies with that.
+        // ```text
+        // node-0  21:03:24.403  Replica 127.0.0.1:21124 asks for synchronization
+        // node-0  21:03:24.403  Replication backlog created, my new replication IDs are 'f98be267…' and …
+        // ```
         if let (Event::Server(Server::NewHistory { earlier: None, .. }), Some(latest)) = (event, self.latest)
         {
             self.responses[latest].history = data.history.clone();
         }
         let Event::Master(event) = event else { return };
         match event {
+            // The third line comes from the second connection, so it begins no new response:
+            // ```text
+            // redis-0  13:17:29.923  Replica 127.0.1.12:31030 asks for synchronization
+            // redis-0  13:17:29.923  Replica 127.0.1.12:31030 is capable of rdb channel synchronization, …
+            // redis-0  13:17:29.924  Replica 127.0.1.12:31030 asks for synchronization
+            // ```
             Master::Asked { replica } if self.second_channels.contains(replica) => {
                 self.second_channels.retain(|other| other != replica);
                 self.latest = self.by_address.get(replica).copied();
@@ -101,6 +124,13 @@ impl Replicas {
         }
     }
 
+    /// Begins a response. The second one here still `is_first`, because the one before it has not finished:
+    ///
+    /// ```text
+    /// a  10:00:00.000  Replica 10.0.0.2:6379 asks for synchronization
+    /// a  10:00:05.000  Connection with replica 10.0.0.2:6379 lost.
+    /// a  10:00:06.000  Replica 10.0.0.2:6379 asks for synchronization
+    /// ```
     fn begin(&mut self, data: &Data, step: StepId, replica: Option<Address>) -> ResponseId {
         let id = ResponseId(self.responses.len());
         let earlier = self.by_address.insert(replica.clone(), id).map(|earlier| &self.responses[earlier]);
@@ -115,7 +145,12 @@ impl Replicas {
     fn answer(&mut self, data: &Data, step: StepId, answer: &Answer) {
         let response = match self.latest {
             Some(latest) if self.responses[latest].answer.is_none() => latest,
-            // On its second connection, a replica always asks for a snapshot.
+            // On its second connection, a replica always asks for a snapshot. So the first line remains the
+            // answer:
+            // ```text
+            // redis-0  13:17:29.923  Partial resynchronization not accepted: Replication ID mismatch (…)
+            // redis-0  13:17:29.924  Full resync requested by replica 127.0.1.12:31030 (rdb-channel)
+            // ```
             Some(_) if *answer == Answer::NoHistory => return,
             // An excerpt may lack the line with the request.
             _ => self.begin(data, step, None),

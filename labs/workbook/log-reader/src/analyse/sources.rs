@@ -75,6 +75,12 @@ impl<'a> Input<'a> {
     }
 
     /// Splits each process's lines where the time goes back. A file with the newest line first is reversed.
+    ///
+    /// ```text
+    /// node-4  21:03:32.113  Failover election won: I'm the new master.
+    /// node-4  21:03:32.112  Starting a failover election for epoch 7.
+    /// node-4  21:03:31.306  Start of election delayed for 708 milliseconds (rank #0, offset 0).
+    /// ```
     fn pieces(&self) -> Vec<Piece> {
         let times = wall_times(&Vec::from_iter(self.entries.iter().map(|entry| entry.timestamp)));
         let mut lines = vec![Piece::new(); self.processes.len()];
@@ -100,6 +106,13 @@ impl<'a> Input<'a> {
     }
 
     /// Drops the lines that an earlier piece of the same stream has too, and whole copies of other files.
+    ///
+    /// These two rotated files overlap, so the line is kept once:
+    ///
+    /// ```text
+    /// node-0.log.1  21:03:28.472  Connection with replica 127.0.0.1:21124 lost.
+    /// node-0.log    21:03:28.472  Connection with replica 127.0.0.1:21124 lost.
+    /// ```
     fn without_copies(&self, mut pieces: Vec<Piece>) -> Vec<Piece> {
         let mut seen = BTreeMap::<_, Stream<'_>>::new();
         pieces.retain_mut(|piece| {
@@ -115,6 +128,13 @@ impl<'a> Input<'a> {
 
     /// Joins the pieces between which a clock was set back. The others are files that somebody has
     /// concatenated: they end before the previous piece begins, or they are another node's from its start.
+    ///
+    /// Here the time goes back by only ten seconds, so the lines stay in this order:
+    ///
+    /// ```text
+    /// s1  10:00:30.000  +sdown master shop 10.0.0.1 6379
+    /// s1  10:00:20.000  -sdown master shop 10.0.0.1 6379
+    /// ```
     fn join_clock_steps(&self, mut pieces: Vec<Piece>) -> Vec<Piece> {
         pieces.dedup_by(|piece, previous| {
             let is_correction = previous[previous.len() - 1].1 - piece[0].1 <= MAX_CORRECTION;
@@ -132,6 +152,13 @@ impl<'a> Input<'a> {
     /// Adds the time that each piece spans. If a clock was corrected between two processes, the second seems
     /// to begin before the first has ended, like another node. But with several files there is one for
     /// each node, so there it begins where the first has ended.
+    ///
+    /// The second line has a new PID, and its piece counts as beginning at 10:00:30:
+    ///
+    /// ```text
+    /// a  10:00:30.000  User requested shutdown...
+    /// a  10:00:20.000  Server initialized
+    /// ```
     fn with_times(&self, pieces: Vec<Piece>) -> Vec<(Piece, Range<i64>)> {
         let mut ends = BTreeMap::new();
         let add_times = |piece: Piece| {
@@ -152,6 +179,15 @@ impl<'a> Input<'a> {
     }
 
     /// Returns the logs, and the log of each piece. The pieces must be sorted by time.
+    ///
+    /// The third line has a new PID, but it continues the log, because its process starts on the same port
+    /// after the first one's last line:
+    ///
+    /// ```text
+    /// redis-0  13:17:29.747  Running mode=standalone, port=31030.
+    /// redis-0  13:18:47.762  User requested shutdown...
+    /// redis-0  13:19:04.143  Running mode=standalone, port=31030.
+    /// ```
     fn assign(&self, pieces: &'a [(Piece, Range<i64>)]) -> (Vec<Log>, Vec<LogId>) {
         let (mut logs, mut owners) = (Vec::<Log>::new(), Vec::new());
         let (mut streams, mut by_id) = (BTreeMap::<_, Vec<LogId>>::new(), BTreeMap::new());

@@ -35,6 +35,11 @@ impl Sync {
 
     /// The step at which it has finished. A master only knows that it has sent a snapshot, so its line counts
     /// only if the replica's are missing.
+    ///
+    /// ```text
+    /// node-4  21:03:34.213  Synchronization with replica 127.0.0.1:21120 succeeded
+    /// node-0  21:03:34.213  MASTER <-> REPLICA sync: Finished with success
+    /// ```
     pub(crate) fn done(&self) -> Option<StepId> {
         match &self.request {
             Some(request) => request.done,
@@ -99,6 +104,14 @@ pub(crate) fn join(
 }
 
 /// The sync that has the response to this request, among those that masters have logged for its replica.
+///
+/// Here the offsets agree, and the third line has the ID that node-4 made at its promotion:
+///
+/// ```text
+/// node-1  23:59:57.050  Trying a partial resynchronization (request 8e111607…:61822).
+/// node-4  23:59:57.050  Partial resynchronization request from 127.0.1.11:31060 accepted. … 61822.
+/// node-1  23:59:57.051  Primary replication ID changed to ec4af6bd…
+/// ```
 fn find_response<'s>(
     steps: &[Step],
     identities: &Identities,
@@ -120,7 +133,13 @@ fn find_response<'s>(
     let near = around(served, MAX_RESPONSES, |sync| steps[sync.step].time < asked);
     let mut fitting: Vec<&mut Sync> = served[near].iter_mut().filter(fits).collect();
 
-    // The only response with the same offset or ID is the right one, whatever the clocks say.
+    // The only response with the same offset or ID is the right one, whatever the clocks say. Once the
+    // addresses of both logs are known, these lines are joined:
+    // ```text
+    // replica  10:00:01.000  Trying a partial resynchronization (request ab:500).
+    // replica  10:00:01.000  Successful partial resynchronization with master.
+    // master   10:00:40.000  Partial resynchronization request from 10.0.0.2:6379 accepted. … offset 500.
+    // ```
     let is_only = fitting.len() == 1 && request.reply.is_some();
     let has_its_key = |sync: &Sync| {
         let key = sync.response.as_ref().and_then(Response::key);

@@ -36,6 +36,12 @@ impl Span {
         self.start.is_none_or(|start| start <= time) && time < self.end
     }
 
+    /// Whether the lines rule this address out. These exclude other loopback ports, and the master's address:
+    ///
+    /// ```text
+    /// redis-1  13:17:29.843  Running mode=standalone, port=31030.
+    /// redis-1  13:17:29.923  Connecting to MASTER 127.0.1.11:31030
+    /// ```
     fn is_elsewhere(&self, address: &Address) -> bool {
         let has_other = match address.is_loopback() {
             true => self.port.is_some_and(|port| port != address.port),
@@ -101,6 +107,13 @@ impl Addresses {
     }
 
     /// Adds what nodes say about each other. They can mention an address long after its owner has left it.
+    ///
+    /// Two IDs share an address here, so it is the `only_address` of neither:
+    ///
+    /// ```text
+    /// s1  10:00:00.000  +sentinel sentinel bbbbbbbb… 10.0.0.2 26379 @ shop 10.0.0.1 6379
+    /// s1  10:05:00.000  +sentinel sentinel dddddddd… 10.0.0.2 26379 @ shop 10.0.0.1 6379
+    /// ```
     pub(crate) fn introduce<'a>(&mut self, mentions: impl Iterator<Item = (&'a Address, Owner, i64)>) {
         for (address, owner, time) in mentions {
             self.claims.entry(address.clone()).or_default().push(Claim { time, owner, span: None });
@@ -128,6 +141,14 @@ impl Addresses {
     }
 
     /// The node that has this address, or that had it last. `None` if the evidence allows several.
+    ///
+    /// If `first` logs nothing more, its address belongs to `second` from 10:08:20:
+    ///
+    /// ```text
+    /// first   10:00:09.000  MASTER MODE enabled (user request from '… laddr=10.0.0.2:6379 …')
+    /// second  10:08:20.000  Server initialized
+    /// second  10:08:29.000  MASTER MODE enabled (user request from '… laddr=10.0.0.2:6379 …')
+    /// ```
     pub(crate) fn last_holder(&self, address: &Address, time: i64) -> Option<&Owner> {
         let claims = self.claims.get(address)?;
         let (before, after) = claims.split_at(claims.partition_point(|claim| claim.time <= time));
@@ -173,6 +194,13 @@ impl Addresses {
     }
 
     /// Whether one of this log's latest processes may have had this address, or one before the log begins.
+    ///
+    /// This log begins with a start, so its node may have been at 10.0.0.1:6379 before that:
+    ///
+    /// ```text
+    /// a  10:00:00.000  Server initialized
+    /// a  10:00:09.000  REPLICAOF 10.0.0.2:6379 enabled (user request from '… laddr=10.1.0.1:6379 …')
+    /// ```
     pub(crate) fn may_have(&self, log: LogId, address: &Address) -> bool {
         let mut spans = self.logs[log.0].iter().rev().take(MAX_CLAIMS).map(|span| &self.spans[span.0]);
         // A node can restart on another host, but it is not its own master.

@@ -11,6 +11,14 @@ use crate::analyse::steps::{LogId, RoleChange, Step, StepId};
 use crate::read::{Address, Cause, Cluster, Event, Id, Replica, Sentinel, Server};
 
 /// The IDs that nodes have logged as their own, or with which they have won a cluster's election.
+///
+/// Both votes of the epoch in which `c` has won went to cccccccc, so that is its ID:
+///
+/// ```text
+/// a  10:00:01.000  Failover auth granted to cccccccc… for epoch 7
+/// b  10:00:01.000  Failover auth granted to cccccccc… for epoch 7
+/// c  10:00:01.000  configEpoch set to 7 after successful failover
+/// ```
 pub(crate) fn own_ids(Lines { steps, .. }: Lines<'_>) -> Vec<(&Id, LogId)> {
     let (mut ids, mut winners) = (Vec::new(), Vec::new());
     let (mut votes, mut successors) = (BTreeMap::<_, Vec<_>>::new(), BTreeMap::new());
@@ -34,6 +42,11 @@ pub(crate) fn own_ids(Lines { steps, .. }: Lines<'_>) -> Vec<(&Id, LogId)> {
 }
 
 /// The IDs that each log flags as `FAIL`, or clears. None of them is its own.
+///
+/// ```text
+/// node-1  21:03:31.272  Marking node c7b22765… as failing (quorum reached).
+/// node-1  21:03:34.210  Clear FAIL state for node c7b22765…: master without slots is reachable again.
+/// ```
 pub(crate) fn flagged(Lines { steps, .. }: Lines<'_>) -> BTreeSet<(&Id, LogId)> {
     let mut found = BTreeSet::new();
     for step in steps {
@@ -45,6 +58,13 @@ pub(crate) fn flagged(Lines { steps, .. }: Lines<'_>) -> BTreeSet<(&Id, LogId)> 
 }
 
 /// The logs in which a node loses its configuration before any line has shown its ID.
+///
+/// If the log begins with the first line, its node had another ID then:
+///
+/// ```text
+/// a  10:00:00.000  Cluster state changed: ok
+/// a  10:00:30.000  No cluster configuration found, I'm bbbbbbbb…
+/// ```
 pub(crate) fn renamed(Lines { steps, lives, .. }: Lines<'_>) -> BTreeSet<LogId> {
     let mut first_ids = BTreeMap::new();
     for step in steps {
@@ -58,6 +78,14 @@ pub(crate) fn renamed(Lines { steps, lives, .. }: Lines<'_>) -> BTreeSet<LogId> 
 /// The IDs for which sentinels have voted as candidates. A candidate votes at once, and for itself unless it
 /// has heard of a vote in that epoch. It hears of votes only after it has flagged the master, so the log must
 /// have that line or an earlier attempt. Otherwise, only a victory shows whom it has voted for.
+///
+/// This attempt is in epoch 2, so the ID of host-c is cd2cc816:
+///
+/// ```text
+/// host-c  13:18:51.712  +sdown master carts 127.0.1.11 31021
+/// host-c  13:18:51.794  +try-failover master carts 127.0.1.11 31021
+/// host-c  13:18:51.804  +vote-for-leader cd2cc816… 2
+/// ```
 pub(crate) fn candidates(Lines { steps, .. }: Lines<'_>) -> Vec<(&Id, LogId)> {
     let (mut found, mut heard, mut listening) = (Vec::new(), BTreeSet::new(), BTreeSet::new());
     // For each log: the attempt before its vote, and then the vote.
@@ -91,6 +119,14 @@ pub(crate) fn candidates(Lines { steps, .. }: Lines<'_>) -> Vec<(&Id, LogId)> {
 }
 
 /// The IDs that a line mentions together with an address.
+///
+/// The third line counts as such a mention too, because the first two have named the master in both ways:
+///
+/// ```text
+/// node-0  21:03:34.207  Configuration change detected. Reconfiguring myself as a replica of a8d9db1c…
+/// node-0  21:03:34.207  Connecting to MASTER 127.0.0.1:21124
+/// node-0  21:03:34.209  Trying a partial resynchronization (request f98be267…:54).
+/// ```
 pub(crate) fn introductions(Lines { steps, .. }: Lines<'_>) -> Vec<(&Id, &Address, &Step)> {
     let mut found = Vec::new();
     for step in steps {
@@ -108,6 +144,14 @@ pub(crate) fn introductions(Lines { steps, .. }: Lines<'_>) -> Vec<(&Id, &Addres
 
 /// A cluster's replica follows its master directly. So the ID of the master that it has replaced belongs to
 /// the author of the stream that it continues, unless it has just turned to that master.
+///
+/// Here node-4 continues the stream of node-1, so d6b17d65 is the ID of node-1:
+///
+/// ```text
+/// node-1  23:57:30.943  Replication backlog created, my new replication IDs are '8e111607…' and …
+/// node-4  23:59:57.018  Setting myself to primary in shard …; my old primary is d6b17d65… (…)
+/// node-4  23:59:57.019  Setting secondary replication ID to 8e111607…, valid up to offset: 61822. …
+/// ```
 pub(crate) fn former_masters(lines: Lines<'_>) -> Vec<(&Id, LogId)> {
     let (authors, mut masters, mut found) = (lines.authors(), BTreeMap::new(), Vec::new());
     let mut turning = BTreeSet::new();
@@ -137,6 +181,13 @@ pub(crate) fn former_masters(lines: Lines<'_>) -> Vec<(&Id, LogId)> {
 }
 
 /// Addresses, each with a step that its owner has logged while it was there.
+///
+/// The first line gives redis-1 the address 127.0.0.1:31030, and the second 127.0.1.12:31030:
+///
+/// ```text
+/// redis-1  13:17:29.843  Running mode=standalone, port=31030.
+/// redis-1  13:18:53.171  MASTER MODE enabled (user request from '… laddr=127.0.1.12:31030 …')
+/// ```
 pub(crate) fn own_addresses(lines: Lines<'_>) -> Vec<(Address, StepId)> {
     let (mut found, mut ports) = (Vec::new(), BTreeMap::new());
     for (index, step) in StepId::all(lines.steps) {

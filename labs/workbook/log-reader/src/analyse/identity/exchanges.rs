@@ -62,6 +62,14 @@ pub(crate) fn addresses(lines: Lines<'_>, known: &[(Address, StepId)]) -> Vec<(A
 
 impl<'a> Exchanges<'a> {
     /// The addresses of the master and of the replica, as far as they are certain.
+    ///
+    /// The offset ties these lines together, so redis-2 is at 127.0.1.11, and redis-0 at 127.0.1.13:
+    ///
+    /// ```text
+    /// redis-0  13:19:50.627  Connecting to MASTER 127.0.1.11:31030
+    /// redis-0  13:19:50.637  Trying a partial resynchronization (request 1248099d…:95307).
+    /// redis-2  13:19:50.638  Partial resynchronization request from 127.0.1.13:31030 accepted. … 95307.
+    /// ```
     fn learn(&self, request: &'a Request) -> Option<Vec<(Address, StepId)>> {
         let steps = self.lines.steps;
         let mut responses = Vec::new();
@@ -77,6 +85,11 @@ impl<'a> Exchanges<'a> {
 
         // A master and a replica that relays its stream have the same ID and offsets. So nothing is learnt if
         // this node is a replica, or if the node that was asked is a replica of this one.
+        // ```text
+        // middle  10:00:00.000  Connecting to MASTER 10.0.0.1:6379
+        // end     10:00:09.000  Trying a partial resynchronization (request ab:500).
+        // middle  10:00:09.000  Partial resynchronization request from 10.0.0.4:6379 accepted. … 500.
+        // ```
         let master_of = |request: &&Request| steps[request.step].context.master.as_ref()?.address.clone();
         let asked = master_of(&request)?;
         let responder = &steps[response.step];
@@ -104,6 +117,14 @@ impl<'a> Exchanges<'a> {
     }
 
     /// Whether the values allow that this is the response to that request.
+    ///
+    /// Even with the same offset, `root` is not answering `end` here, because `end` has another address:
+    ///
+    /// ```text
+    /// end   10:00:01.000  REPLICAOF 10.0.0.3:6379 enabled (user request from '… laddr=10.0.0.4:6379 …')
+    /// end   10:00:09.000  Trying a partial resynchronization (request ab:500).
+    /// root  10:00:09.000  Replica 10.0.0.2:6379 asks for synchronization
+    /// ```
     fn fits(&self, request: &Request, response: &Response) -> bool {
         let (asker, responder) = (&self.lines.steps[request.step], &self.lines.steps[response.step]);
         // The replicas in a chain send the same values, so the address must tell them apart. But a replica
@@ -117,6 +138,14 @@ impl<'a> Exchanges<'a> {
     /// Whether the replication ID in the reply is that of this response's node. The log of a master that has
     /// run for long does not show its ID. That does not matter unless the ID is new to the replica, because
     /// two masters have the same offsets only after a promotion.
+    ///
+    /// The ID is new to redis-0, so these lines are not enough if the log of redis-1 lacks its promotion:
+    ///
+    /// ```text
+    /// redis-0  13:19:04.152  Trying a partial resynchronization (request da530361…:68194).
+    /// redis-1  13:19:04.152  Partial resynchronization request from 127.0.1.13:31030 accepted. … 68194.
+    /// redis-0  13:19:04.152  Master replication ID changed to 1248099d…
+    /// ```
     fn is_shown_to_be_master(&self, request: &Request, response: &Response) -> bool {
         let (Some(sent), None) = (&request.history, &response.history) else { return true };
         match self.authors.get(&**sent) {
@@ -130,6 +159,13 @@ impl<'a> Exchanges<'a> {
     }
 
     /// Whether the master's log begins early enough to have the response to this request.
+    ///
+    /// If it begins with the second line, that may be another replica's request:
+    ///
+    /// ```text
+    /// replica  10:00:09.000  Trying a partial resynchronization (request ab:500).
+    /// master   10:00:09.050  Replica 10.0.0.3:6379 asks for synchronization
+    /// ```
     fn has_response(&self, request: &Request, response: &Response) -> bool {
         let Lines { steps, lives, .. } = self.lines;
         let life = &lives[steps[response.step].life];
@@ -138,6 +174,14 @@ impl<'a> Exchanges<'a> {
 
     /// Whether each request has a response of its own within `max_gap`, and none is left over. A missing
     /// log or a wrong clock would leave one over.
+    ///
+    /// The third line is left over, unless another log has a request at that time:
+    ///
+    /// ```text
+    /// b  10:00:00.030  Partial resynchronization not possible (no cached master)
+    /// a  10:00:00.030  Replica 10.0.0.2:6379 asks for synchronization
+    /// a  10:00:00.090  Replica 10.0.0.3:6379 asks for synchronization
+    /// ```
     fn are_paired(&self, requests: &[&Request], responses: &[&Response], max_gap: i64) -> bool {
         let partner = |request: &&Request| {
             let prompt = responses.iter().filter(|response| self.distance(request, response) <= max_gap);

@@ -18,6 +18,13 @@ pub(crate) struct Lines<'a> {
 
 impl<'a> Lines<'a> {
     /// The logs in which replication IDs were made, or in which a running master has offered them as its own.
+    ///
+    /// Here node-0 is the author of f98be267, and node-4 that of f592f7ae:
+    ///
+    /// ```text
+    /// node-0  21:03:24.403  Replication backlog created, my new replication IDs are 'f98be267…' and …
+    /// node-4  21:03:32.113  Setting secondary replication ID to … New replication ID is f592f7ae…
+    /// ```
     pub(crate) fn authors(self) -> BTreeMap<&'a str, LogId> {
         let mut authors = BTreeMap::new();
         for request in self.requests.iter().filter(|request| request.past.is_demoted) {
