@@ -37,6 +37,13 @@ impl Case<'_> {
 }
 
 impl<'t> Scope<'t> {
+    /// Only each log's last outage of a master counts, so this master is still down:
+    ///
+    /// ```text
+    /// s1  10:00:01.000  +sdown master shop 10.0.0.1 6379
+    /// s1  10:00:02.000  -sdown master shop 10.0.0.1 6379
+    /// s1  10:00:09.000  +sdown master shop 10.0.0.1 6379
+    /// ```
     pub(crate) fn outages(&mut self) {
         let mut subjects = BTreeMap::<&Subject, Vec<&Outage>>::new();
         for outage in self.outages {
@@ -64,6 +71,12 @@ impl<'t> Scope<'t> {
         }
     }
 
+    /// After these lines, the master at 127.0.1.11 is `Incumbent`, and the one at 127.0.1.12 is `Deposed`:
+    ///
+    /// ```text
+    /// sentinel-0  13:18:54.040  +switch-master mymaster 127.0.1.11 31030 127.0.1.12 31030
+    /// sentinel-0  13:19:50.628  +switch-master mymaster 127.0.1.12 31030 127.0.1.11 31030
+    /// ```
     fn standing(&self, subject: &Subject) -> Standing {
         let failovers = match subject {
             Subject::Monitored(master) => {
@@ -90,6 +103,14 @@ impl<'t> Scope<'t> {
     }
 
     /// Whether a failover has answered this outage, also if its log does not know that.
+    ///
+    /// The log of node-1 shows only a recovery, but node-4 has replaced c7b22765 before it:
+    ///
+    /// ```text
+    /// node-1  21:03:31.272  Marking node c7b22765… as failing (quorum reached).
+    /// node-4  21:03:32.113  Failover election won: I'm the new master.
+    /// node-1  21:03:34.210  Clear FAIL state for node c7b22765…: master without slots is reachable again.
+    /// ```
     fn is_answered(&self, outage: &Outage, node: Option<&Node>, standing: Standing) -> bool {
         match (outage.end, node) {
             (End::Replaced(_), _) => true,
@@ -108,6 +129,14 @@ impl<'t> Scope<'t> {
     }
 
     /// Concludes how the outages have ended. If the logs disagree, the latest line decides.
+    ///
+    /// This master has `Recovered`, and s2 is among the `doubters`:
+    ///
+    /// ```text
+    /// s1  10:00:01.000  +sdown master shop 10.0.0.1 6379
+    /// s2  10:00:03.000  +sdown master shop 10.0.0.1 6379
+    /// s1  10:00:26.000  -sdown master shop 10.0.0.1 6379
+    /// ```
     fn conclude_case(&mut self, case: &Case<'_>) {
         let mut flags = Vec::new();
         let mut recoveries = Vec::new();
@@ -136,6 +165,12 @@ impl<'t> Scope<'t> {
         }
     }
 
+    /// If no recovery and no switch follows these lines, the master is `StillDown`, and the second says why:
+    ///
+    /// ```text
+    /// host-c  13:18:51.712  +sdown master carts 127.0.1.11 31021
+    /// host-c  13:18:51.972  -failover-abort-no-good-slave master carts 127.0.1.11 31021
+    /// ```
     fn still_down(&mut self, case: &Case<'_>, node: Node, flags: Vec<StepId>) {
         let role = match self.last_role(&node) {
             // Sentinels say which node they take for the master, and replicas only try to replace a master.
@@ -156,6 +191,14 @@ impl<'t> Scope<'t> {
     }
 
     /// A cluster node's role where its log ends. Without that, a replica that still waits for it shows it.
+    ///
+    /// The log of `a` ends without a link to bbbbbbbb, so that node counts as a master:
+    ///
+    /// ```text
+    /// a  10:00:00.000  Connecting to MASTER 10.0.0.1:6379
+    /// a  10:00:00.000  Error condition on socket for SYNC: Connection refused
+    /// c  10:00:05.000  Marking node bbbbbbbb… (10.0.0.1:6379) as failing (quorum reached).
+    /// ```
     fn last_role(&self, node: &Node) -> LastRole {
         let ending = node.log().and_then(|log| self.index.endings.get(&log));
         let role = ending.map_or(LastRole::Unknown, |ending| self.timeline.lives[ending.life].last_role);
@@ -175,6 +218,11 @@ impl<'t> Scope<'t> {
         }
 
         // The winner's log may be missing. Then only a vote for it, or the cluster's recovery, is a hint.
+        // ```text
+        // node-1  21:03:31.272  Marking node c7b22765… as failing (quorum reached).
+        // node-1  21:03:32.112  Failover auth granted to a8d9db1c… for epoch 7
+        // node-1  21:03:32.114  Cluster state changed: ok
+        // ```
         let has_no_log = |node: Node| node.log().is_none() && self.index.failovers_of(&node).is_empty();
         let mut later = self.timeline.steps_in(first..self.range.end).take(MAX_STEPS);
         later.any(|(_, step)| match step.event() {
@@ -187,6 +235,13 @@ impl<'t> Scope<'t> {
     }
 
     /// Whether a promotion that [`Standing`] does not account for could be that of this node's successor.
+    ///
+    /// If the log of `c` begins with its victory, the master that it has replaced may be bbbbbbbb:
+    ///
+    /// ```text
+    /// a  10:00:01.000  Marking node bbbbbbbb… as failing (quorum reached).
+    /// c  10:00:05.000  Failover election won: I'm the new master.
+    /// ```
     fn may_depose(&self, failover: &Failover, node: &Node) -> bool {
         let master = failover.promotion.and_then(|step| self.timeline.steps[step].context.master.as_ref());
         match &failover.old {
@@ -200,6 +255,14 @@ impl<'t> Scope<'t> {
     }
 
     /// Gives the logged reasons why no failover has followed.
+    ///
+    /// The second and the third line are given, but not the first:
+    ///
+    /// ```text
+    /// node-5  21:03:27.066  Currently unable to failover: Waiting for votes, …
+    /// node-5  21:03:31.139  Currently unable to failover: Failover attempt expired.
+    /// node-5  21:03:32.154  Manual failover timed out.
+    /// ```
     fn explain(&mut self, case: &Case<'_>) {
         let steps = &self.timeline.steps;
         let obstacles: BTreeSet<StepId> = case.outages.iter().flat_map(|it| &it.obstacles).copied().collect();
@@ -220,6 +283,14 @@ impl<'t> Scope<'t> {
     }
 
     /// Says whether the nodes of a cluster that have stopped serve again.
+    ///
+    /// Each log's last state decides, so this node has `Stopped`:
+    ///
+    /// ```text
+    /// a  10:00:01.000  Cluster state changed: fail
+    /// a  10:00:02.000  Cluster state changed: ok
+    /// a  10:00:09.000  Cluster state changed: fail
+    /// ```
     pub(crate) fn cluster_state(&mut self) {
         let is_stop = |step: &Step| *step.event() == Event::Cluster(Cluster::Down);
         let stops = self.steps().filter(|(_, step)| is_stop(step));
@@ -242,6 +313,10 @@ impl<'t> Scope<'t> {
             let is_deposed =
                 |node: &Node| self.index.failovers_of(node).last().is_some_and(|it| it.new != *node);
             // A log can also end between a failover and the recovery.
+            // ```text
+            // a  10:00:01.000  Cluster state changed: fail
+            // b  10:00:02.000  Failover election won: I'm the new master.
+            // ```
             let is_waiting =
                 self.failovers.last().is_none_or(|failover| stopped.last() > Some(&failover.step));
             let is_everywhere =

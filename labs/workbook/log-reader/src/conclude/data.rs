@@ -34,6 +34,14 @@ impl Scope<'_> {
     }
 
     /// Concludes what replicas had beyond their masters.
+    ///
+    /// Here node-0 had 54 - 1 = 53 bytes more than node-4, and has discarded them by the third line:
+    ///
+    /// ```text
+    /// node-4  21:03:34.210  Replica 127.0.0.1:21120 asks for synchronization
+    /// node-4  21:03:34.210  Partial resynchronization not accepted: … was 54, but I can reply up to 1
+    /// node-0  21:03:34.213  MASTER <-> REPLICA sync: Finished with success
+    /// ```
     fn divergences(&mut self) {
         // A replica repeats its request until a sync finishes, so only the last one counts.
         let mut last = BTreeMap::new();
@@ -61,6 +69,15 @@ impl Scope<'_> {
     }
 
     /// What shows that a replica with a history of its own has copied an empty master.
+    ///
+    /// This master has started without loading any data, and the replica's offset shows that it had a
+    /// history:
+    ///
+    /// ```text
+    /// master   21:03:20.730  Server initialized
+    /// replica  21:03:20.732  Trying a partial resynchronization (request fe1dc82b…:51).
+    /// replica  21:03:20.734  MASTER <-> REPLICA sync: Finished with success
+    /// ```
     fn emptiness(&self, sync: &Sync) -> Option<Emptiness> {
         let had_history = match (&sync.request, &sync.response) {
             // A new node offers an empty history, but so does a replica that has only a snapshot.
@@ -90,12 +107,25 @@ impl Scope<'_> {
         match (keys, bytes) {
             _ if is_promoted || matches!(sync.answer(), Some(Answer::NotInBacklog { .. })) => None,
             (Some(0), _) => Some(Emptiness::NoKeys),
+            // If no line has the number of keys, the size is a hint:
+            // ```text
+            // a  10:00:00.000  Trying a partial resynchronization (request ab:9001).
+            // a  10:00:00.000  MASTER <-> SLAVE sync: receiving 76 bytes from master
+            // a  10:00:00.000  MASTER <-> SLAVE sync: Finished with success
+            // ```
             (None, Some(bytes @ ..=EMPTY_RDB_BYTES)) => Some(Emptiness::Size(bytes)),
             _ => None,
         }
     }
 
     /// Whether this is a former master's first synchronisation, or its last attempt at one in this incident.
+    ///
+    /// The first line demotes node-0, and its offset shows that it had data:
+    ///
+    /// ```text
+    /// node-0  21:03:34.207  Configuration change detected. Reconfiguring myself as a replica of a8d9db1c…
+    /// node-0  21:03:34.209  Trying a partial resynchronization (request f98be267…:54).
+    /// ```
     fn is_rejoining(&self, sync: &Sync, replica: &Node) -> bool {
         let retries = within(self.index.syncs_of(replica), &(sync.step.next()..self.range.end), |it| it.step);
         let is_superseded = !sync.has_succeeded() && !retries.is_empty();
@@ -107,6 +137,11 @@ impl Scope<'_> {
 
     /// Whether the new master's own log has this sync before its promotion, whatever the clocks say. A
     /// promotion that comes after the sentinels' report may be another one.
+    ///
+    /// ```text
+    /// b  10:00:00.000  Replica 10.0.0.1:6379 asks for synchronization
+    /// b  10:00:09.000  MASTER MODE enabled
+    /// ```
     fn is_before_promotion(&self, sync: &Sync, failover: &Failover) -> bool {
         let steps = &self.timeline.steps;
         let promotion = failover.promotion.filter(|promotion| *promotion == failover.step);
@@ -117,11 +152,24 @@ impl Scope<'_> {
     }
 
     /// Whether the replica's own log has a promotion after this sync.
+    ///
+    /// ```text
+    /// a  10:00:00.000  Trying a partial resynchronization (request ab:500).
+    /// a  10:00:00.000  Successful partial resynchronization with master.
+    /// a  10:00:09.000  MASTER MODE enabled
+    /// ```
     fn is_promoted_after(&self, sync: &Sync) -> bool {
         sync.request.as_ref().is_some_and(|request| self.ending(request.step).promotion > Some(request.step))
     }
 
     /// Says that a replaced master may still have writes of its own.
+    ///
+    /// That holds for 10.0.0.1:6379 after these lines, unless a log has a sync that may be its return:
+    ///
+    /// ```text
+    /// s1  10:00:01.000  +sdown master shop 10.0.0.1 6379
+    /// s1  10:00:03.000  +switch-master shop 10.0.0.1 6379 10.0.0.2 6379
+    /// ```
     fn missing_return(&mut self, failover: &Failover) {
         let Some(old) = failover.old.as_ref().filter(|_| self.is_replacement(failover)) else { return };
         let Timeline { syncs, identities, .. } = self.timeline;
@@ -150,6 +198,14 @@ impl Scope<'_> {
     }
 }
 
+/// What rejoining has cost a former master. This partial resynchronisation covers only what the node has
+/// loaded, so the cost is `UnknownAfterRestart`:
+///
+/// ```text
+/// old  10:00:30.000  DB loaded from disk: 0.001 seconds
+/// old  10:00:30.000  Trying a partial resynchronization (request ab:500).
+/// old  10:00:30.000  Successful partial resynchronization with master.
+/// ```
 fn cost(sync: &Sync) -> Cost {
     let has_restarted = sync.request.as_ref().is_some_and(|request| request.past.is_after_start);
     match sync.is_full() {

@@ -14,6 +14,15 @@ use crate::read::{Action, Answer, Cluster, Event, Master, Replica, Sentinel, Ser
 const QUIET: i64 = 60_000;
 
 /// The steps of each incident.
+///
+/// The reader's repair belongs to the first fault, however late it comes, and the next fault begins another
+/// incident:
+///
+/// ```text
+/// you  10:00:10.000  You: kill a
+/// you  10:06:40.000  You: up a
+/// you  10:06:45.000  You: kill a
+/// ```
 pub(crate) fn find(timeline: &Timeline) -> Vec<Range<StepId>> {
     let failures = failures(timeline);
     let promotions: BTreeSet<StepId> = timeline.failovers.iter().map(|failover| failover.step).collect();
@@ -23,7 +32,13 @@ pub(crate) fn find(timeline: &Timeline) -> Vec<Range<StepId>> {
     // Whether the reader's last action was a fault, and what has followed it.
     let (mut is_broken, mut has_failover, mut is_repaired) = (false, false, false);
     let mut last_time = i64::MIN;
-    // Sentinels wait for minutes between their attempts, so silence alone does not end an incident.
+    // Sentinels wait for minutes between their attempts, so silence alone does not end an incident. The
+    // second line begins none, because another attempt follows:
+    // ```text
+    // s1  10:00:01.000  +try-failover master shop 10.0.0.1 6379
+    // a   10:03:00.000  Connection with master lost.
+    // s1  10:06:01.000  +try-failover master shop 10.0.0.1 6379
+    // ```
     let mut last_effort = None;
     for (id, step) in StepId::all(&timeline.steps) {
         let is_repair = matches!(step.event(), Event::Action(Action::Heal | Action::Up { .. }));
@@ -69,6 +84,10 @@ fn failures(timeline: &Timeline) -> BTreeSet<StepId> {
     let mut last_states = BTreeMap::new();
     for (id, step) in StepId::all(steps) {
         // A process that follows one without an exit shows that that one was killed.
+        // ```text
+        // master  21:03:12.714  Synchronization with replica 127.0.0.1:21001 succeeded
+        // master  21:03:20.727  Running mode=standalone, port=21000.
+        // ```
         let life = &lives[step.life];
         let is_restart = life.first() == id && life.previous.is_some_and(|it| lives[it].exit.is_none());
         if is_restart || is_failure(step, is_starting(step)) {
@@ -79,6 +98,10 @@ fn failures(timeline: &Timeline) -> BTreeSet<StepId> {
         }
     }
     // However early a node has stopped serving, that matters if it never resumes.
+    // ```text
+    // a  10:00:00.000  Server initialized
+    // a  10:00:02.000  Cluster state changed: fail
+    // ```
     failures
         .extend(last_states.into_values().filter(|id| *steps[*id].event() == Event::Cluster(Cluster::Down)));
 
@@ -86,6 +109,10 @@ fn failures(timeline: &Timeline) -> BTreeSet<StepId> {
         let is_new_node = is_starting(&steps[sync.step]) || timeline.life(sync.step).is_in_cluster;
         match sync.answer() {
             // A new node offers an empty history.
+            // ```text
+            // node-4  21:03:24.400  Trying a partial resynchronization (request 3a9e5c17…:1).
+            // node-0  21:03:24.403  Partial resynchronization not accepted: Replication ID mismatch (…)
+            // ```
             Some(Answer::OtherHistory { .. }) if is_new_node => {}
             Some(Answer::Continue { .. } | Answer::NoHistory) | None => {}
             Some(_) => _ = failures.insert(sync.step),
@@ -97,6 +124,14 @@ fn failures(timeline: &Timeline) -> BTreeSet<StepId> {
     failures
 }
 
+/// Whether a line reports a failure. Right after a node's first start, the third line does so only if it
+/// repeats for longer than [`TOGETHER`]:
+///
+/// ```text
+/// replica  10:00:00.000  Server initialized
+/// replica  10:00:00.000  Connecting to MASTER 10.0.0.1:6379
+/// replica  10:00:00.000  Error condition on socket for SYNC: Connection refused
+/// ```
 fn is_failure(step: &Step, is_starting: bool) -> bool {
     match step.event() {
         event if event.is_fault() || event.is_manual_failover() => true,
@@ -113,6 +148,14 @@ fn is_failure(step: &Step, is_starting: bool) -> bool {
 }
 
 /// A node that returns continues the incident in which it was lost, also after a long time.
+///
+/// So neither this restart nor the change of role begins an incident:
+///
+/// ```text
+/// b  10:00:01.000  Marking node aaaaaaaa… as failing (quorum reached).
+/// a  10:08:00.000  Node configuration loaded, I'm aaaaaaaa…
+/// a  10:08:00.000  Configuration change detected. Reconfiguring myself as a replica of cccccccc…
+/// ```
 fn excuse_returns(timeline: &Timeline, failures: &mut BTreeSet<StepId>) {
     let Timeline { steps, syncs, failovers, outages, identities, .. } = timeline;
     let replaced = failovers.iter().filter_map(|failover| Some((failover.step, failover.old.clone()?)));

@@ -15,6 +15,12 @@ const MAX_SERIES: usize = 3600;
 
 impl Scope<'_> {
     /// The replicas that need one full synchronisation after another. The rows show why.
+    ///
+    /// ```text
+    /// host-c  13:18:32.304  Full resync from master: 0da26b64…:3167848
+    /// host-c  13:18:37.379  Full resync from master: 0da26b64…:3181181
+    /// host-c  13:18:42.427  Full resync from master: 0da26b64…:3194514
+    /// ```
     pub(crate) fn repeated_syncs(&mut self) {
         let full = self.syncs.iter().filter(|sync| sync.is_full() == Some(true));
         let last: BTreeMap<&Node, &Sync> =
@@ -47,7 +53,11 @@ impl Scope<'_> {
         let earlier = within(self.index.syncs_of(replica), &(StepId(0)..last.step.next()), |sync| sync.step);
         let mut series = Vec::new();
         for sync in earlier.iter().rev().take(MAX_SERIES).filter(|sync| asked(sync).is_some()) {
-            // A master that restarts gets a new replication ID.
+            // A master that restarts gets a new replication ID. So these syncs are not in one series:
+            // ```text
+            // a  10:00:00.000  Full resync from master: ab:900
+            // a  10:00:09.000  Full resync from master: cd:0
+            // ```
             let is_same_id = history(sync).zip(history(last)).is_none_or(|(one, other)| one == other);
             let is_same_link = is_same_id && life(sync) == life(last) && sync.master == last.master;
             if !is_same_link || changes_history(sync) || steps[last.step].time - steps[sync.step].time > HOUR
@@ -62,6 +72,13 @@ impl Scope<'_> {
     }
 
     /// The replicas that are left without a master.
+    ///
+    /// If no sync follows these lines, the link is down with the error "Connection refused":
+    ///
+    /// ```text
+    /// carts  13:18:46.640  Connection with primary lost.
+    /// carts  13:18:46.641  Error condition on socket for SYNC: Connection refused
+    /// ```
     pub(crate) fn broken_links(&mut self) {
         let steps = &self.timeline.steps;
         let failures = self.steps().filter(|(_, step)| step.event().is_link_failure());
@@ -83,6 +100,12 @@ impl Scope<'_> {
 }
 
 /// Whether a replica has taken on another stream, as after a failover. Only a full sync can do that.
+///
+/// ```text
+/// node-0  21:03:34.209  Trying a partial resynchronization (request f98be267…:54).
+/// node-0  21:03:34.210  Full resync from master: f592f7ae…:0
+/// node-0  21:03:34.213  MASTER <-> REPLICA sync: Finished with success
+/// ```
 fn changes_history(sync: &Sync) -> bool {
     let offered = sync.request.as_ref().and_then(|request| request.position.as_ref());
     // Only the master logs the reason, but the replica logs both IDs.
@@ -102,6 +125,10 @@ fn error(step: &Step) -> Option<&str> {
         Event::Replica(Replica::ConnectFailed { error } | Replica::Rejected { error }) => Some(error),
         Event::Replica(Replica::LinkFailed(LinkFailure::Timeout)) => Some("timeout"),
         // The line before has the reason why a snapshot cannot be loaded.
+        // ```text
+        // host-c  13:18:32.330  Can't handle RDB format version 14
+        // host-c  13:18:32.330  Failed trying to load the MASTER synchronization DB from disk: …
+        // ```
         Event::Replica(Replica::LinkFailed(LinkFailure::Load)) => None,
         Event::Replica(Replica::LinkFailed(_)) => Some(step.entry.message()),
         _ => None,

@@ -2,6 +2,8 @@
 //!
 //! A conclusion rests on the order within a log, or on values that two logs share, such as epochs and
 //! offsets. Times across logs only decide under which incident it appears.
+//!
+//! Each heuristic shows the lines that it is about, in the format that `analyse` describes.
 
 mod availability;
 mod data;

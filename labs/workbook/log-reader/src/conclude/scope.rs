@@ -83,7 +83,13 @@ impl<'t> Index<'t> {
 
 impl Ending {
     fn read(&mut self, timeline: &Timeline, id: StepId, step: &Step) {
-        // A cluster replica also turns to a new address of the master that it already has.
+        // A cluster replica also turns to a new address of the master that it already has. If both addresses
+        // are those of bbbbbbbb, the link is still down after these lines:
+        // ```text
+        // a  10:00:01.000  Error condition on socket for SYNC: Connection refused
+        // a  10:00:02.000  Address updated for node bbbbbbbb…, now 10.1.0.1:6379
+        // a  10:00:02.000  Connecting to MASTER 10.1.0.1:6379
+        // ```
         let has_new_master = match &step.context.change {
             Some(RoleChange::Redirected(to)) => {
                 timeline.identities.of_peer(to, step) != timeline.master_at(id)
