@@ -9,6 +9,7 @@ use diffy::{DiffOptions, Line};
 use lessons::programs::{COMMANDS, Program};
 use regions::region::{self, Region};
 use regions::scanner;
+use repository::exercise_id::ExerciseId;
 use repository::handout::{self, Handout};
 use repository::lab_name::LabName;
 use repository::progress::{self, Progress};
@@ -18,34 +19,33 @@ use terminal::say;
 
 /// Resets one exercise (`0.3`) or a whole lab (`0`) to its starter.
 pub(crate) fn reset(repo: &Repo, name: LabName, yes: bool) -> Result<()> {
-    if name.exercise.is_none() {
+    if name.id().is_none() {
         let lab = repo.lab(name.lab)?;
         let files = generate::files(repo, lab)?;
         let sources = files.into_iter().filter(|(path, _)| path.starts_with(lab.lab.join("src"))).collect();
         let ids = exercises::load(repo, lab)?.into_iter().map(|exercise| exercise.id).collect();
         return restore_starter(repo, &format!("lab {name}"), lab, ids, sources, yes);
     }
-    let what = &name.to_string();
-    let (lab, exercise) = exercises::find(repo, what)?;
+    let (lab, exercise) = exercises::find(repo, name)?;
+    let (id, what) = (exercise.id, &format!("exercise {name}"));
     if lab.has_programs() {
         let path = lab.lab.join(&exercise.file);
         // The whole file is the learner's, who may have removed the markers.
         let file = generate::files(repo, &lab)?.remove_entry(&path).into_iter().collect();
-        return restore_starter(repo, &format!("exercise {what}"), &lab, vec![exercise.id], file, yes);
+        return restore_starter(repo, what, &lab, vec![id], file, yes);
     }
     let path = source::file_of(repo, &lab, &exercise);
     let text = source::read(&repo.path(&path))?;
     let regions = region::parse(&path, &text)?;
-    ensure!(regions.iter().any(|region| region.id == *what), missing_marker(&path, what));
+    ensure!(regions.iter().any(|region| region.id == id), missing_marker(&path, id));
     let text = region::replace(&text, &regions, |region| {
-        (region.id == *what).then(|| generate::first_body(&exercise, region))
+        (region.id == id).then(|| generate::first_body(&exercise, region))
     });
-    restore_starter(repo, &format!("exercise {what}"), &lab, vec![exercise.id], vec![(path, text)], yes)
+    restore_starter(repo, what, &lab, vec![id], vec![(path, text)], yes)
 }
 
-fn missing_marker(path: &Path, id: &str) -> String {
-    let file = repo::slashes(path);
-    let lab = id.split('.').next().unwrap_or_default();
+fn missing_marker(path: &Path, id: ExerciseId) -> String {
+    let (file, lab) = (repo::slashes(path), id.lab);
     format!(
         "{file} has no region `// <exercise {id}>` … `// </exercise>`. \
          Restore these two comment lines around the body, or reset the whole lab: cargo workbook reset {lab}"
@@ -56,11 +56,11 @@ fn restore_starter(
     repo: &Repo,
     what: &str,
     lab: &Lab,
-    ids: Vec<String>,
+    ids: Vec<ExerciseId>,
     files: Vec<(PathBuf, String)>,
     yes: bool,
 ) -> Result<()> {
-    for program in ids.iter().filter_map(|id| Program::of(id)) {
+    for program in ids.iter().filter_map(|id| Program::of(&id.to_string())) {
         if let Ok(Some(_)) = program.command(&repo.path(&lab.lab)) {
             let (Program { id, name, .. }, file) = (program, repo::here().show(lab.lab.join(COMMANDS)));
             say!("  {id} counts as started until you remove the line for `{name}` from {file}.");
@@ -85,14 +85,14 @@ fn restore_starter(
     }
     Progress::edit(repo, |progress| {
         for id in &ids {
-            progress.exercise(id).restart();
+            progress.exercise(*id).restart();
         }
         progress.current_lab = Some(lab.id);
         // Discard the last score, which no longer applies.
         let _ = std::fs::remove_file(progress::last_score(repo, lab));
     })?;
     progress::history::edit(repo, lab, |history| {
-        history.digests.retain(|id, _| !ids.contains(id));
+        history.digests.retain(|id, _| !ids.contains(&ExerciseId::of(id)));
         history.selection.clear();
     })?;
     say!("  Reset {what}. Your code is backed up in {}", repo::here().show(backup));
@@ -112,8 +112,8 @@ pub(crate) type GivesUp<'a> = Option<Option<&'a str>>;
 
 /// Shows the reference answer if the exercise passes or the learner gives up.
 pub(crate) fn solution(repo: &Repo, name: LabName, gives_up: GivesUp<'_>) -> Result<()> {
-    let id = &name.to_string();
-    let (lab, exercise) = exercises::find(repo, id)?;
+    let (lab, exercise) = exercises::find(repo, name)?;
+    let id = exercise.id;
     if gives_up.is_none() {
         scoring::score_unscored(repo, Some(name))?;
     }
@@ -151,8 +151,8 @@ pub(crate) enum Other<'a> {
 /// Compares the learner's regions of one exercise or a whole lab with the starter or the reference.
 pub(crate) fn diff(repo: &Repo, name: LabName, other: Other<'_>) -> Result<()> {
     let lab = repo.lab(name.lab)?;
-    let exercises = match name.exercise {
-        Some(_) => vec![exercises::find(repo, &name.to_string())?.1],
+    let exercises = match name.id() {
+        Some(_) => vec![exercises::find(repo, name)?.1],
         None => exercises::load(repo, lab)?,
     };
     if matches!(other, Other::Reference(None)) {
@@ -165,14 +165,14 @@ pub(crate) fn diff(repo: &Repo, name: LabName, other: Other<'_>) -> Result<()> {
     let starter = matches!(other, Other::Starter);
     for exercise in exercises {
         let heading = format!("{} {}", exercise.id, exercise.display_title);
-        if matches!(other, Other::Reference(None)) && !progress.passed(&exercise.id) {
+        if matches!(other, Other::Reference(None)) && !progress.passed(exercise.id) {
             say!("  {}  (does not pass yet, so the reference is hidden)", heading.dimmed());
             continue;
         }
         say!("  {}", heading.bold());
-        let reference = regions_of(repo, &lab.solution.join(&exercise.file), &exercise.id)?;
+        let reference = regions_of(repo, &lab.solution.join(&exercise.file), exercise.id)?;
         let (unwritten, buggy) = (generate::unwritten(&exercise), exercise.buggy_bodies());
-        for (name, yours) in regions_of(repo, &source::file_of(repo, lab, &exercise), &exercise.id)? {
+        for (name, yours) in regions_of(repo, &source::file_of(repo, lab, &exercise), exercise.id)? {
             let other = reference.iter().find(|(other, _)| *other == name);
             let first = buggy.get(&name).copied().unwrap_or(&unwritten);
             let other = other.map_or("", |(_, body)| if starter { first } else { body });
@@ -190,7 +190,7 @@ pub(crate) fn diff(repo: &Repo, name: LabName, other: Other<'_>) -> Result<()> {
 type Bodies = Vec<(String, String)>;
 
 /// The bodies of an exercise in a file, with the names of their regions.
-pub(crate) fn regions_of(repo: &Repo, path: &Path, id: &str) -> Result<Bodies> {
+pub(crate) fn regions_of(repo: &Repo, path: &Path, id: ExerciseId) -> Result<Bodies> {
     let text = source::read(&repo.path(path))?;
     let regions = region::parse(path, &text)?;
     let mut bodies = Bodies::new();
@@ -203,7 +203,7 @@ pub(crate) fn regions_of(repo: &Repo, path: &Path, id: &str) -> Result<Bodies> {
 
 /// The functions of an exercise in a solution's file, each with its signature. A design or a program is no
 /// function's body, and is shown as it is.
-fn functions_of(repo: &Repo, path: &Path, id: &str) -> Result<Vec<String>> {
+fn functions_of(repo: &Repo, path: &Path, id: ExerciseId) -> Result<Vec<String>> {
     let text = source::read(&repo.path(path))?;
     let lines: Vec<&str> = text.lines().collect();
     let regions = region::parse(path, &text)?.into_iter().filter(|region| region.id == id);
@@ -270,7 +270,7 @@ mod tests {
             for exercise in
                 exercises::load(&repo, lab).unwrap().iter().filter(|one| !one.file.ends_with("task.rs"))
             {
-                for text in functions_of(&repo, &lab.solution.join(&exercise.file), &exercise.id).unwrap() {
+                for text in functions_of(&repo, &lab.solution.join(&exercise.file), exercise.id).unwrap() {
                     let code = scanner::without_comments(&text);
                     assert!(scanner::function(&text).is_some() && text.ends_with('}'), "{text}");
                     assert_eq!(code.matches('{').count(), code.matches('}').count(), "{text}");

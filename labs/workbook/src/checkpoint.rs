@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, anyhow, bail};
 use regions::region;
+use repository::exercise_id::ExerciseId;
 use repository::exercises::{self, Exercise};
 use repository::lab_name::LabName;
 use repository::progress::{Progress, history};
@@ -18,19 +19,19 @@ use terminal::say;
 use crate::{answers, score};
 
 /// The file that holds the path of an exercise's checkpoint.
-fn pointer(repo: &Repo, id: &str) -> PathBuf {
+fn pointer(repo: &Repo, id: ExerciseId) -> PathBuf {
     repo.path(backup::FOLDER).join(format!("checkpoint-{id}"))
 }
 
 /// Whether the exercise has a checkpoint that `undo` has not restored yet.
-pub(crate) fn exists(repo: &Repo, id: &str) -> bool {
+pub(crate) fn exists(repo: &Repo, id: ExerciseId) -> bool {
     pointer(repo, id).is_file()
 }
 
 /// Saves the learner's answer to an exercise.
 pub(crate) fn checkpoint(repo: &Repo, name: LabName) -> Result<()> {
-    let (lab, exercise) = exercises::find(repo, &name.to_string())?;
-    let (id, path) = (&exercise.id, source::file_of(repo, &lab, &exercise));
+    let (lab, exercise) = exercises::find(repo, name)?;
+    let (id, path) = (exercise.id, source::file_of(repo, &lab, &exercise));
     // Fail now if the markers are missing, because `undo` will need them.
     answers::regions_of(repo, &path, id)?;
     let copy = backup::make(repo, [&path])?.join(&path);
@@ -44,8 +45,8 @@ pub(crate) fn checkpoint(repo: &Repo, name: LabName) -> Result<()> {
 
 /// Restores an answer and removes its checkpoint, so that an old checkpoint cannot overwrite later work.
 pub(crate) fn undo(repo: &Repo, name: LabName) -> Result<()> {
-    let (lab, exercise) = exercises::find(repo, &name.to_string())?;
-    let (id, path) = (&exercise.id, source::file_of(repo, &lab, &exercise));
+    let (lab, exercise) = exercises::find(repo, name)?;
+    let (id, path) = (exercise.id, source::file_of(repo, &lab, &exercise));
     let copy = fs::read_to_string(pointer(repo, id)).ok().with_context(|| no_checkpoint(repo, &path, id))?;
     let text = restored(repo, &path, Path::new(&copy), id)
         .map_err(|why| anyhow!("{why:#}\nNothing was changed. Your checkpoint is {copy}"))?;
@@ -66,7 +67,7 @@ pub(crate) fn undo(repo: &Repo, name: LabName) -> Result<()> {
 /// Scores the restored answer, or the progress would keep the result of the discarded code. A pass takes one
 /// line, so that the experiment's output stays on the screen.
 pub(crate) fn score_restored(repo: &Repo, name: LabName) -> Result<()> {
-    let (lab, Exercise { id, .. }) = exercises::find(repo, &name.to_string())?;
+    let (lab, Exercise { id, .. }) = exercises::find(repo, name)?;
     scoring::failing_now(repo, &lab, vec![id.clone()])?;
 
     let progress = Progress::load(repo)?;
@@ -74,7 +75,7 @@ pub(crate) fn score_restored(repo: &Repo, name: LabName) -> Result<()> {
         // The lab does not compile, and the compiler has just said why.
         return Ok(());
     }
-    if progress.passed(&id) {
+    if progress.passed(id) {
         say!("  {id} passes its test.");
         return Ok(());
     }
@@ -83,7 +84,7 @@ pub(crate) fn score_restored(repo: &Repo, name: LabName) -> Result<()> {
 
 /// The error of an `undo` without a checkpoint. It names the newest backup with another answer, such as the
 /// one that `reset` has replaced.
-fn no_checkpoint(repo: &Repo, path: &Path, id: &str) -> String {
+fn no_checkpoint(repo: &Repo, path: &Path, id: ExerciseId) -> String {
     let answer = |path: &Path| answers::regions_of(repo, path, id).ok();
     let current = answer(path);
     let advice = match backup::copies(repo, path).into_iter().find(|copy| answer(copy) != current) {
@@ -96,7 +97,7 @@ fn no_checkpoint(repo: &Repo, path: &Path, id: &str) -> String {
 }
 
 /// The file at `path`, with the exercise's regions from `copy`.
-fn restored(repo: &Repo, path: &Path, copy: &Path, id: &str) -> Result<String> {
+fn restored(repo: &Repo, path: &Path, copy: &Path, id: ExerciseId) -> Result<String> {
     let mut saved = answers::regions_of(repo, copy, id)?;
     let text = source::read(&repo.path(path))?;
     let text = region::replace(&text, &region::parse(path, &text)?, |region| {

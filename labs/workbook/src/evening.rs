@@ -7,6 +7,7 @@
 use anyhow::Result;
 use colored::Colorize;
 use repository::evening_route::{CAPSTONE, ROUTE, TO_BREAK, ids_in, is_on_route, labs};
+use repository::exercise_id::ExerciseId;
 use repository::exercises::{self, Exercise};
 use repository::next;
 use repository::progress::{Progress, history, is_written};
@@ -37,8 +38,8 @@ impl Evening {
         for lab in &repo.labs {
             let mut follows_other_core = false;
             for exercise in exercises::load_all(repo, lab)? {
-                let has_code = progress.done(&exercise.id) || is_written(repo, lab, &exercise);
-                if !is_on_route(&exercise.id) {
+                let has_code = progress.done(exercise.id) || is_written(repo, lab, &exercise);
+                if !is_on_route(exercise.id) {
                     if has_code {
                         return Ok(None);
                     }
@@ -47,7 +48,7 @@ impl Evening {
                 }
                 if has_code {
                     has_skipped |= follows_other_core;
-                    written.push(exercise.id.clone());
+                    written.push(exercise.id);
                 }
                 route.push((lab, exercise));
             }
@@ -58,18 +59,18 @@ impl Evening {
 
         let current = next::current(repo, progress).unwrap_or(0);
         let here = &repo.labs[current];
-        let selection = history::read(repo, here).selection;
-        let has_scored_route = !ids_in(here).is_empty() && selection.iter().all(|id| is_on_route(id));
+        let selection = history::selection(repo, here);
+        let has_scored_route = !ids_in(here).is_empty() && selection.iter().all(|id| is_on_route(*id));
         let is_default = has_skipped && has_scored_route;
 
         // During step 7 an exercise fails on purpose, and `undo` will repair it.
-        let is_in_step_7 = progress.passed(CAPSTONE) && checkpoint::exists(repo, TO_BREAK);
-        let is_open = |id: &str| !(progress.passed(id) || id == TO_BREAK && is_in_step_7);
+        let is_in_step_7 = progress.has_passed_step(CAPSTONE) && checkpoint::exists(repo, TO_BREAK);
+        let is_open = |id: ExerciseId| !(progress.passed(id) || id == TO_BREAK && is_in_step_7);
 
         // As on the main path, the exercises scored last come first, and skipped labs come last.
-        let open = route.into_iter().filter(|(_, exercise)| is_open(&exercise.id));
+        let open = route.into_iter().filter(|(_, exercise)| is_open(exercise.id));
         let next = open.min_by_key(|(lab, Exercise { id, .. })| {
-            (!selection.contains(id), lab.id < here.id, !progress.failed(id), !written.contains(id))
+            (!selection.contains(id), lab.id < here.id, !progress.failed(*id), !written.contains(id))
         });
         let next = next.map(|(lab, exercise)| (lab.clone(), exercise));
 
@@ -91,13 +92,13 @@ impl Evening {
         }
         let progress = Progress::load(repo)?;
         for lab in labs(repo) {
-            if history::stale(repo, lab, &progress)?.iter().any(|id| progress.passed(id)) {
+            if history::stale(repo, lab, &progress)?.iter().any(|id| progress.passed(*id)) {
                 return Ok(lab);
             }
         }
         match &self.next {
             Some((lab, _)) => Ok(lab),
-            None if progress.failed(TO_BREAK) => repo.lab(exercises::number(TO_BREAK).0),
+            None if progress.failed(TO_BREAK) => repo.lab(TO_BREAK.lab),
             None => Ok(&repo.labs[self.current]),
         }
     }

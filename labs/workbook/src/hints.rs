@@ -5,6 +5,7 @@ use colored::Colorize;
 use formats::report::Report;
 use lessons::hints::{self, Topic};
 use regions::region;
+use repository::exercise_id::ExerciseId;
 use repository::exercises::{self, Exercise};
 use repository::lab_name::LabName;
 use repository::progress::{self, Progress, history};
@@ -24,11 +25,11 @@ const QUESTIONS: [&str; 3] = ["A question", "A second question", "A third questi
 pub(crate) fn hint(repo: &Repo, name: Option<LabName>, all: bool) -> Result<()> {
     // The scores decide which exercise is next.
     let evening = if name.is_none() { scored_evening(repo)? } else { None };
-    if evening.is_none() && name.is_none_or(|name| name.exercise.is_none()) {
+    if evening.is_none() && name.is_none_or(|name| name.id().is_none()) {
         scoring::score_unscored(repo, name)?;
     }
     let (lab, exercise) = match (name, &evening) {
-        (Some(name), _) if name.exercise.is_some() => exercises::find(repo, &name.to_string())?,
+        (Some(name), _) if name.id().is_some() => exercises::find(repo, name)?,
         (Some(name), _) => next_in(repo, repo.lab(name.lab)?.clone())?,
         (None, None) => current_exercise(repo)?,
         (None, Some(Evening { next: Some(next), .. })) => next.clone(),
@@ -39,12 +40,12 @@ pub(crate) fn hint(repo: &Repo, name: Option<LabName>, all: bool) -> Result<()> 
             return Ok(());
         }
     };
-    let id = &exercise.id;
+    let id = exercise.id;
     let topic = current_topic(repo, &lab, &exercise)?;
     let hints = topic.as_ref().map_or(&exercise.hints, |topic| &topic.hints);
     let count = hints.len();
     let progress = Progress::load(repo)?;
-    let read = progress.exercises.get(id).map_or(0, |entry| entry.hints);
+    let read = progress.get(id).map_or(0, |entry| entry.hints);
     let one_more = |read: usize| if all { count } else { (read + 1).min(count) };
     let shown = match &topic {
         // Each stage, rule or cost is a new problem, so its count starts again. The progress keeps the
@@ -61,9 +62,9 @@ pub(crate) fn hint(repo: &Repo, name: Option<LabName>, all: bool) -> Result<()> 
     Progress::edit(repo, |progress| progress.exercise(id).hints = shown.max(read))?;
     let route = if evening.is_some() { " (In one evening)" } else { "" };
     say!("\n  {}{route}\n", format!("{} {}", exercise.id, exercise.display_title).bold());
-    if topic.is_some() && progress.failed(id) && history::stale(repo, &lab, &progress)?.contains(id) {
+    if topic.is_some() && progress.failed(id) && history::stale(repo, &lab, &progress)?.contains(&id) {
         say!("  These hints are about your last score. The code has changed since then.\n");
-    } else if topic.is_none() && progress.unscored(repo, &lab)?.contains(id) {
+    } else if topic.is_none() && progress.unscored(repo, &lab)?.contains(&id) {
         say!("  No score is stored for your code. To see whether it passes: cargo workbook score {id}\n");
     }
     let labels = if exercise.world.is_some() { QUESTIONS } else { HINTS };
@@ -95,7 +96,7 @@ fn scored_evening(repo: &Repo) -> Result<Option<Evening>> {
         return Ok(None);
     }
     for lab in evening_route::labs(repo) {
-        scoring::score_unscored(repo, Some(LabName { lab: lab.id, exercise: None }))?;
+        scoring::score_unscored(repo, Some(LabName::of_lab(lab.id)))?;
     }
     Evening::for_defaults(repo)
 }
@@ -104,7 +105,7 @@ fn scored_evening(repo: &Repo) -> Result<Option<Evening>> {
 fn current_exercise(repo: &Repo) -> Result<(Lab, Exercise)> {
     let progress = Progress::load(repo)?;
     if let Some(lab) = next::current(repo, &progress).map(|index| &repo.labs[index]) {
-        let selection = history::read(repo, lab).selection;
+        let selection = history::selection(repo, lab);
         let mut scored = exercises::load_all(repo, lab)?;
         scored.retain(|exercise| selection.contains(&exercise.id));
         if let Some(exercise) = first_open(lab, scored, &progress) {
@@ -120,7 +121,7 @@ fn current_exercise(repo: &Repo) -> Result<(Lab, Exercise)> {
 /// The lab that `score` would take, unless an extra of the lab that was scored last still fails.
 fn current_lab(repo: &Repo) -> Result<Lab> {
     match next::failing(repo, None)? {
-        Some(exercise) => Ok(repo.lab(exercises::number(&exercise.id).0)?.clone()),
+        Some(exercise) => Ok(repo.lab(exercise.id.lab)?.clone()),
         None => next::default_lab(repo),
     }
 }
@@ -128,9 +129,9 @@ fn current_lab(repo: &Repo) -> Result<Lab> {
 /// The first failing exercise, or else the first open one of the core, the design task and the extras. A
 /// design that only lacks its third star is open, but not failing.
 fn first_open(lab: &Lab, exercises: Vec<Exercise>, progress: &Progress) -> Option<Exercise> {
-    let is_failing = |id: &str| progress.failed(id) && !progress.done(id);
-    let open = exercises.into_iter().filter(|exercise| !progress.passed(&exercise.id));
-    open.min_by_key(|one| (!is_failing(&one.id), lab.priority(one)))
+    let is_failing = |id: ExerciseId| progress.failed(id) && !progress.done(id);
+    let open = exercises.into_iter().filter(|exercise| !progress.passed(exercise.id));
+    open.min_by_key(|one| (!is_failing(one.id), lab.priority(one)))
 }
 
 fn next_in(repo: &Repo, lab: Lab) -> Result<(Lab, Exercise)> {

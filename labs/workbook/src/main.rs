@@ -294,6 +294,7 @@ fn run(repo: &Repo, task: Option<Task>) -> Result<bool> {
 #[cfg(test)]
 mod tests {
     use regions::region;
+    use repository::exercise_id::ExerciseId;
     use repository::exercises;
 
     use super::*;
@@ -317,7 +318,7 @@ mod tests {
                 panic!("{command}: {error}");
             }
             for id in command.split_whitespace().filter(|word| region::is_id(word)) {
-                exercises::find(&repo, id).unwrap();
+                exercises::find(&repo, ExerciseId::of(id)).unwrap();
             }
         }
         for folder in code().filter(|code| code.ends_with('/')) {

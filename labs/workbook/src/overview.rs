@@ -5,6 +5,7 @@ use colored::Colorize;
 use formats::report::{Cost, Report, Star};
 use lessons::questions;
 use repository::evening_route::{self, CAPSTONE, EXPERIMENT, TO_BREAK};
+use repository::exercise_id::{self, ExerciseId};
 use repository::exercises::{self, Exercise};
 use repository::next::{current_with, next, next_from};
 use repository::progress::{self, Progress, history};
@@ -30,8 +31,7 @@ pub(crate) fn overview(repo: &Repo) -> Result<()> {
     let follows_evening = evening.as_ref().is_some_and(|evening| evening.is_default);
     footnote("* Changed since the last score:", &stale, follows_evening);
     footnote("? Written, but no score is stored:", &unscored, follows_evening);
-    let current =
-        current_with(repo, &progress, |lab| unscored.iter().any(|id| exercises::number(id).0 == lab.id));
+    let current = current_with(repo, &progress, |lab| unscored.iter().any(|id| id.lab == lab.id));
     let here = &repo.labs[current.unwrap_or(0)];
     costs(repo, here, &stale);
     let exercises = exercises::load(repo, here)?;
@@ -41,13 +41,13 @@ pub(crate) fn overview(repo: &Repo) -> Result<()> {
     }
     let next = next_from(repo, &progress, current)?;
     let watched = match evening.as_ref().filter(|_| follows_evening) {
-        Some(Evening { next: Some((_, exercise)), .. }) => exercise.id.clone(),
+        Some(Evening { next: Some((_, exercise)), .. }) => exercise.id.to_string(),
         Some(Evening { main_path, .. }) => main_path.as_ref().map_or(1, |(lab, _)| lab.id).to_string(),
         None => next.as_ref().map_or(1, |(lab, _)| lab.id).to_string(),
     };
     let watch = format!("cargo workbook watch {watched}");
     // At the start of chapter 5, both ways lead to the same exercise.
-    let id = |step: &Option<(Lab, Exercise)>| step.as_ref().map(|(_, exercise)| exercise.id.clone());
+    let id = |step: &Option<(Lab, Exercise)>| step.as_ref().map(|(_, exercise)| exercise.id);
     let evening = evening.filter(|evening| id(&evening.next) != id(&evening.main_path));
     match (evening, next) {
         (Some(evening), _) => next_in_evening(repo, &evening, &unscored)?,
@@ -80,12 +80,17 @@ pub(crate) fn overview(repo: &Repo) -> Result<()> {
 }
 
 /// Names the next step of the evening, and then that of the main path.
-pub(crate) fn next_in_evening(repo: &Repo, evening: &Evening, unscored: &[String]) -> Result<()> {
+pub(crate) fn next_in_evening(repo: &Repo, evening: &Evening, unscored: &[ExerciseId]) -> Result<()> {
     match &evening.next {
         Some((_, exercise)) if unscored.contains(&exercise.id) => score_first(),
         Some((lab, exercise)) => {
             say!("  {}  {} {} (In one evening)", "Next".bold(), exercise.id, exercise.display_title);
-            instructions(repo, lab, exercise, &format!(" -- {}", evening_route::ids_in(lab).join(" ")));
+            instructions(
+                repo,
+                lab,
+                exercise,
+                &format!(" -- {}", exercise_id::join(evening_route::ids_in(lab), " ")),
+            );
         }
         None => offer_last_steps(repo)?,
     }
@@ -107,26 +112,27 @@ pub(crate) fn instructions(repo: &Repo, lab: &Lab, exercise: &Exercise, filter: 
 
 /// Explains a mark in the table, and says how to score the exercises that have it. The evening scores them
 /// by name, because the score of a whole lab leads on to that lab's other exercises.
-fn footnote(label: &str, ids: &[String], follows_evening: bool) {
+fn footnote(label: &str, ids: &[ExerciseId], follows_evening: bool) {
     if ids.is_empty() {
         return;
     }
-    let mut labs: Vec<_> = ids.iter().map(|id| exercises::number(id).0.to_string()).collect();
+    let mut labs: Vec<_> = ids.iter().map(|id| id.lab.to_string()).collect();
     labs.dedup();
-    say!("  {} {}", label.yellow().bold(), ids.join(", "));
-    say!("        score    cargo workbook score {}\n", if follows_evening { ids } else { &labs }.join(" "));
+    say!("  {} {}", label.yellow().bold(), exercise_id::join(ids, ", "));
+    let names = if follows_evening { exercise_id::join(ids, " ") } else { labs.join(" ") };
+    say!("        score    cargo workbook score {names}\n");
 }
 
 /// How many core exercises pass, and how many there are.
 fn core(exercises: &[Exercise], progress: &Progress) -> (u64, u64) {
     let core = || exercises.iter().filter(|exercise| exercise.core);
-    (core().filter(|exercise| progress.passed(&exercise.id)).count() as u64, core().count() as u64)
+    (core().filter(|exercise| progress.passed(exercise.id)).count() as u64, core().count() as u64)
 }
 
 /// Whether the lab's core passes. Of whole programs, one is enough if no started one fails.
 fn passes(lab: &Lab, exercises: &[Exercise], progress: &Progress) -> bool {
     let (passed, of) = core(exercises, progress);
-    let none_fails = !exercises.iter().any(|exercise| progress.failed(&exercise.id));
+    let none_fails = !exercises.iter().any(|exercise| progress.failed(exercise.id));
     passed > 0 && (passed == of || lab.has_programs() && none_fails)
 }
 
@@ -143,7 +149,7 @@ fn finished(repo: &Repo, lab: &Lab, progress: &Progress) -> Result<()> {
     if lab.layer {
         say!("        run      cargo workbook drill {}    your code in running nodes", lab.id);
     }
-    if let Some(task) = exercises::task(repo, lab)?.filter(|task| !progress.done(&task.id)) {
+    if let Some(task) = exercises::task(repo, lab)?.filter(|task| !progress.done(task.id)) {
         say!("        design   cargo test -p {} -- {}    {}", lab.package(), task.id, task.display_title);
     }
     if next(repo, progress)?.is_none_or(|(lab, exercise)| lab.detour || !exercise.core) {
@@ -155,7 +161,7 @@ fn finished(repo: &Repo, lab: &Lab, progress: &Progress) -> Result<()> {
 
 /// A row for each lab: its core, its extras, its points, its understood exercises and its stars. The points
 /// have no total, because the share that a finished core earns would look like a failing grade.
-fn labs(repo: &Repo, progress: &Progress, stale: &[String], unscored: &[String]) -> Result<()> {
+fn labs(repo: &Repo, progress: &Progress, stale: &[ExerciseId], unscored: &[ExerciseId]) -> Result<()> {
     let widest = repo.labs.iter().map(|lab| lab.title.chars().count()).max().unwrap_or(0);
     // A row is 56 columns wide without its title.
     let width = terminal::columns().map_or(widest, |columns| columns.saturating_sub(56).min(widest));
@@ -173,16 +179,16 @@ fn labs(repo: &Repo, progress: &Progress, stale: &[String], unscored: &[String])
     for lab in &repo.labs {
         let (tasks, exercises): (Vec<_>, Vec<_>) =
             exercises::load_all(repo, lab)?.into_iter().partition(|exercise| exercise.world.is_some());
-        let passing = exercises.iter().filter(|exercise| progress.passed(&exercise.id));
+        let passing = exercises.iter().filter(|exercise| progress.passed(exercise.id));
         let points: u64 = passing.map(|exercise| exercise.points).sum();
         let stars = tasks.first().map_or(String::new(), |task| {
-            stars(progress, &task.id) + if unscored.contains(&task.id) { "?" } else { mark(stale, &task.id) }
+            stars(progress, task.id) + if unscored.contains(&task.id) { "?" } else { mark(stale, task.id) }
         });
         let is_unscored =
             |core: bool| exercises.iter().any(|one| one.core == core && unscored.contains(&one.id));
         let is_stale = |core: bool| exercises.iter().any(|one| one.core == core && stale.contains(&one.id));
         let extras = || exercises.iter().filter(|exercise| !exercise.core);
-        let extras = match (extras().filter(|extra| progress.passed(&extra.id)).count(), extras().count()) {
+        let extras = match (extras().filter(|extra| progress.passed(extra.id)).count(), extras().count()) {
             (_, 0) => String::new(),
             (passed, all) => format!(
                 "{} of {all}{}",
@@ -191,7 +197,7 @@ fn labs(repo: &Repo, progress: &Progress, stale: &[String], unscored: &[String])
             ),
         };
         let questions = questions::load(&repo.root, lab.id)?;
-        let quizzed = || exercises.iter().filter_map(|one| progress.understood(&one.id, &questions));
+        let quizzed = || exercises.iter().filter_map(|one| progress.understood(one.id, &questions));
         let understood = format!("{} of {}", quizzed().filter(|is| *is).count(), quizzed().count());
         let (passed, all) = core(&exercises, progress);
         let passed = count(passed, is_unscored(true));
@@ -220,23 +226,23 @@ fn count(number: u64, has_unscored: bool) -> String {
     }
 }
 
-fn mark(stale: &[String], id: &str) -> &'static str {
-    if stale.iter().any(|other| other == id) { "*" } else { "" }
+fn mark(stale: &[ExerciseId], id: ExerciseId) -> &'static str {
+    if stale.contains(&id) { "*" } else { "" }
 }
 
 /// The stars that a design task has earned.
-fn stars(progress: &Progress, id: &str) -> String {
-    let earned = progress.exercises.get(id).map_or(&[][..], |exercise| &exercise.stars);
+fn stars(progress: &Progress, id: ExerciseId) -> String {
+    let earned = progress.get(id).map_or(&[][..], |exercise| &exercise.stars);
     let mark = |star| if earned.contains(&star) { '★' } else { '☆' };
     [Star::Safe, Star::Live, Star::Lean].map(mark).iter().collect::<String>().yellow().to_string()
 }
 
 /// Prints the costs of the learner's design next to the reference's.
-fn costs(repo: &Repo, lab: &Lab, stale: &[String]) {
+fn costs(repo: &Repo, lab: &Lab, stale: &[ExerciseId]) {
     let task = Report::read(&progress::last_score(repo, lab)).and_then(|report| report.task);
     let Some(task) = task.filter(|task| !task.stars.costs.is_empty()) else { return };
-    let title = exercises::display_title(repo, &task.id, &task.title);
-    say!("  Your design {} {title}{}", task.id, mark(stale, &task.id));
+    let title = exercises::display_title(repo, ExerciseId::of(&task.id), &task.title);
+    say!("  Your design {} {title}{}", task.id, mark(stale, ExerciseId::of(&task.id)));
     for Cost { name, unit, yours, reference, .. } in &task.stars.costs {
         say!("        {name}: {} (reference: {reference})", format!("{yours} {unit}").trim_end());
     }
@@ -247,16 +253,16 @@ fn costs(repo: &Repo, lab: &Lab, stale: &[String]) {
 pub(crate) fn offer_last_steps(repo: &Repo) -> Result<()> {
     let (progress, next) = (Progress::load(repo)?, "Next".bold());
     let is_saved = checkpoint::exists(repo, TO_BREAK);
-    if !progress.passed(CAPSTONE) {
+    if !progress.has_passed_step(CAPSTONE) {
         say!("  {next}  Run your five answers in running nodes (In one evening)");
         say!("        read the book, graduation.html#capstone");
         say!("        run      cargo workbook drill all\n");
-    } else if is_saved || !progress.passed(EXPERIMENT) {
+    } else if is_saved || !progress.has_passed_step(EXPERIMENT) {
         say!("  {next}  Step 7: break {TO_BREAK} with one line (In one evening)");
         say!("        read the book, evening.html#route");
         // Once the answer has changed, a second checkpoint would save the broken code.
         let stale = history::stale(repo, &exercises::find(repo, TO_BREAK)?.0, &progress)?;
-        let is_changed = !progress.passed(TO_BREAK) || stale.iter().any(|id| id == TO_BREAK);
+        let is_changed = !progress.passed(TO_BREAK) || stale.contains(&TO_BREAK);
         if !(is_saved && is_changed) {
             say!("        save     cargo workbook checkpoint {TO_BREAK}");
         }
@@ -264,7 +270,7 @@ pub(crate) fn offer_last_steps(repo: &Repo) -> Result<()> {
         say!("        run      cargo workbook drill 5");
         say!("        restore  cargo workbook undo {TO_BREAK}\n");
     } else {
-        let (lab, task) = exercises::find(repo, "5.9")?;
+        let (lab, task) = exercises::find(repo, ExerciseId::new(5, 9))?;
         say!("  {next}  Design task {} {} (after the evening)", task.id, task.display_title);
         instructions(repo, &lab, &task, &format!(" -- {}", task.id));
     }

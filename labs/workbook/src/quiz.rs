@@ -8,6 +8,7 @@ use anyhow::{Context, Result, ensure};
 use colored::Colorize;
 use lessons::questions::{self, Choice, Question, parse_number};
 use lessons::review::{Priority, ROUND};
+use repository::exercise_id::ExerciseId;
 use repository::exercises;
 use repository::lab_name::LabName;
 use repository::progress::Progress;
@@ -52,8 +53,8 @@ fn pool(repo: &Repo, progress: &Progress, name: Option<LabName>) -> Result<Vec<Q
         "lab {} has no questions. For the other labs, run: cargo workbook quiz",
         name.lab
     );
-    if name.exercise.is_some() {
-        let (_, exercise) = exercises::find(repo, &name.to_string())?;
+    if name.id().is_some() {
+        let (_, exercise) = exercises::find(repo, name)?;
         pool.retain(|question| question.exercise == exercise.id);
         ensure!(
             !pool.is_empty(),
@@ -70,7 +71,7 @@ fn round<'a>(pool: &'a [Question], progress: &Progress, now: u64) -> Vec<&'a Que
     let mut order = BTreeSet::new();
     for (index, question) in pool.iter().enumerate() {
         let priority = progress.record(question).priority(now);
-        let turn = turns.entry((priority, exercises::number(&question.exercise).0)).or_insert(0);
+        let turn = turns.entry((priority, ExerciseId::of(&question.exercise).lab)).or_insert(0);
         *turn += 1;
         order.insert((priority, *turn, index));
     }
@@ -109,8 +110,8 @@ impl Dialogue<'_> {
         }
         let tally = progress.understanding(&pool);
         (self.print)(&format!("\n  {}       {tally} questions\n", "Right".bold()));
-        let ids: BTreeSet<_> = pool.iter().map(|question| &question.exercise).collect();
-        let understood = ids.iter().filter(|id| progress.understood(id, &pool) == Some(true)).count();
+        let ids: BTreeSet<_> = pool.iter().map(|question| ExerciseId::of(&question.exercise)).collect();
+        let understood = ids.iter().filter(|id| progress.understood(**id, &pool) == Some(true)).count();
         (self.print)(&format!("  {}  {understood} of {} exercises\n", "Understood".bold(), ids.len()));
         if understood < ids.len() {
             let name = name.map_or(String::new(), |name| format!(" {name}"));
@@ -252,11 +253,11 @@ mod tests {
         let repo = Repo::find().unwrap();
         let hard = questions::load(&repo.root, 5).unwrap().pop().unwrap();
         let mut progress = Progress::default();
-        progress.exercise("2.1").state = LastScore::Was(formats::report::State::Failed);
+        progress.exercise(ExerciseId::of("2.1")).state = LastScore::Was(formats::report::State::Failed);
         progress.questions.insert(hard.id.clone(), progress.record(&hard).answered(false, 0));
         let pool = pool(&repo, &progress, None).unwrap();
         let later = round(&pool, &progress, 3600);
-        let labs: Vec<_> = later.iter().map(|question| exercises::number(&question.exercise).0).collect();
+        let labs: Vec<_> = later.iter().map(|question| ExerciseId::of(&question.exercise).lab).collect();
         assert_eq!((&later[0].id, labs), (&hard.id, [5, 2].repeat(5)));
         assert!(round(&pool, &progress, 60).iter().all(|question| question.id != hard.id));
     }

@@ -4,6 +4,7 @@ use anyhow::Result;
 use formats::report::{Report, State, Understanding};
 use lessons::questions::{self, Question};
 use repository::evening_route;
+use repository::exercise_id::ExerciseId;
 use repository::exercises::require;
 use repository::lab_name::LabName;
 use repository::next::default_lab;
@@ -58,9 +59,9 @@ pub(crate) fn score_all(repo: &Repo, names: &[LabName], all: bool, json: bool) -
 pub(crate) fn default_names(repo: &Repo) -> Result<Vec<LabName>> {
     match Evening::for_defaults(repo)? {
         Some(evening) => {
-            evening_route::ids_in(evening.lab_to_score(repo)?).into_iter().map(str::parse).collect()
+            Ok(evening_route::ids_in(evening.lab_to_score(repo)?).into_iter().map(LabName::from).collect())
         }
-        None => Ok(vec![LabName { lab: default_lab(repo)?.id, exercise: None }]),
+        None => Ok(vec![LabName::of_lab(default_lab(repo)?.id)]),
     }
 }
 
@@ -68,7 +69,7 @@ pub(crate) fn default_names(repo: &Repo) -> Result<Vec<LabName>> {
 fn add_understanding(report: &mut Report, progress: &Progress, questions: &[Question]) {
     report.questions = Some(progress.understanding(questions));
     for score in &mut report.exercises {
-        let understood = progress.understood(&score.id, questions);
+        let understood = progress.understood(ExerciseId::of(&score.id), questions);
         score.understanding = Some(Understanding { written: score.state == State::Passed, understood });
     }
 }
@@ -76,6 +77,7 @@ fn add_understanding(report: &mut Report, progress: &Progress, questions: &[Ques
 #[cfg(test)]
 mod tests {
     use formats::report::Score;
+    use repository::exercise_id::ExerciseId;
     use serde_json::json;
 
     use super::*;
@@ -85,8 +87,12 @@ mod tests {
         let (_folder, repo) = repository::fixture::small_workbook();
         let mut progress = Progress::default();
         progress.questions.entry("first".into()).or_default().streak = 1;
-        let score = |id: &str, state| Score { id: id.into(), state, ..Score::default() };
-        let mut report = Report::new(0, vec![score("0.1", State::Passed), score("0.2", State::Failed)], None);
+        let score = |id: ExerciseId, state| Score { id: id.into(), state, ..Score::default() };
+        let mut report = Report::new(
+            0,
+            vec![score(ExerciseId::of("0.1"), State::Passed), score(ExerciseId::of("0.2"), State::Failed)],
+            None,
+        );
         add_understanding(&mut report, &progress, &questions::load(&repo.root, 0).unwrap());
         let json = report.to_json();
         let pair = |index: usize| ["written", "understood"].map(|name| json["exercises"][index].get(name));

@@ -14,6 +14,7 @@ use anyhow::{Context, Result};
 use colored::Colorize;
 use formats::run::{FailedRun, GOAL_REACHED, OVER_BUDGET};
 use node_control::programs::book_server;
+use repository::exercise_id::ExerciseId;
 use repository::exercises::{self, Exercise};
 use repository::lab_name::LabName;
 use repository::repo::{self, Repo};
@@ -32,22 +33,22 @@ const SCHEDULES: [&str; 5] = ["10.1", "10.3", "10.4", "10.6", "10.7"];
 /// Scores the exercise, and shows both runs. With `open`, a playable run opens in the browser.
 pub(crate) fn show(repo: &Repo, name: Option<LabName>, all: bool, open: bool) -> Result<()> {
     let exercise = match name {
-        Some(name) if name.exercise.is_some() => exercises::find(repo, &name.to_string())?.1,
+        Some(name) if name.id().is_some() => exercises::find(repo, name)?.1,
         _ => {
             scoring::score_unscored(repo, name)?;
             let failing = next::failing(repo, name.map(|name| name.lab))?;
             failing.context("no exercise of this lab failed when it was last scored. To score it again: cargo workbook score")?
         }
     };
-    let lab = repo.lab(exercises::number(&exercise.id).0)?;
+    let lab = repo.lab(exercise.id.lab)?;
     let file = scoring::temporary_file()?;
     let score = |options: &[&str]| {
         let mut suite = scoring::suite(repo, &lab.package());
-        suite.env("SCORE_RUNS", &file).envs(scoring::users_folder()).args(["--", &exercise.id]);
+        suite.env("SCORE_RUNS", &file).envs(scoring::users_folder()).args(["--", &exercise.id.to_string()]);
         scoring::fresh_output(repo, &lab.package(), suite.args(options))
     };
     let output = score(&[])?;
-    if output.status.success() && SCHEDULES.contains(&exercise.id.as_str()) {
+    if output.status.success() && SCHEDULES.map(ExerciseId::of).contains(&exercise.id) {
         score(&["--seed", "0"])?;
         if let Some(run) = FailedRun::read(&file).filter(|run| run.happened.is_empty()) {
             repo::write(&file, &as_success(run, &exercise).to_json())?;
@@ -63,7 +64,7 @@ pub(crate) fn show(repo: &Repo, name: Option<LabName>, all: bool, open: bool) ->
         restore_omitted(&mut run)?;
     }
     let seed = run.seed.map_or(String::new(), |seed| format!(", seed {seed}"));
-    say!("\n  {} {}{seed}", exercise.id.bold(), exercise.display_title);
+    say!("\n  {} {}{seed}", exercise.id.to_string().bold(), exercise.display_title);
     let is_cost = run.happened == OVER_BUDGET;
     if !is_cost && !run.title.is_empty() && run.title != exercise.title && run.title != exercise.display_title
     {
@@ -252,7 +253,7 @@ mod tests {
         exercises.retain(|exercise| {
             repo::read(&repo.path(lab.solution.join(&exercise.file))).unwrap().contains("-> Schedule {")
         });
-        assert_eq!(Vec::from_iter(exercises.iter().map(|exercise| &exercise.id)), SCHEDULES);
+        assert_eq!(Vec::from_iter(exercises.iter().map(|exercise| exercise.id.to_string())), SCHEDULES);
     }
 
     #[test]

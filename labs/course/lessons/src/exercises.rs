@@ -7,20 +7,25 @@
 //! the displayed titles are in a separate file, `solutions/*/titles.toml`.
 
 use std::collections::BTreeMap;
+use std::fmt::Display;
 use std::path::Path;
 
 use regions::{files, region};
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::mistakes::{Mistake, REDIS_7_0};
 use crate::{Error, Result, patches, read_toml};
 
-/// An exercise or a design task.
+/// An exercise or a design task, with its ID as text.
+pub type Exercise = Declaration<String>;
+
+/// An exercise or a design task, with its ID in a type of the caller's choice.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
-pub struct Exercise {
+pub struct Declaration<Id> {
     /// The exercise's ID, such as `0.3`.
-    pub id: String,
+    pub id: Id,
     /// The title in the `todo!` line and in JSON reports. It is frozen once released.
     pub title: String,
     /// The title shown to people: from `titles.toml`, or else the same as `title`.
@@ -64,13 +69,15 @@ pub struct Bug {
     pub mistakes: Vec<Mistake>,
 }
 
-impl Exercise {
+impl<Id: Display> Declaration<Id> {
     /// The buggy body of each region, keyed by the region's name. Empty unless the exercise is a [`Bug`].
     pub fn buggy_bodies(&self) -> BTreeMap<String, &str> {
         let name = |label: &String| format!("{} {label}", self.id);
         let mistakes = self.bug.iter().flat_map(|bug| &bug.mistakes);
         mistakes
-            .filter_map(|one| Some((one.region.as_ref().map_or(self.id.clone(), name), one.body.as_deref()?)))
+            .filter_map(|one| {
+                Some((one.region.as_ref().map_or(self.id.to_string(), name), one.body.as_deref()?))
+            })
             .collect()
     }
 }
@@ -89,28 +96,34 @@ pub struct Credit {
 
 /// The exercises and the design task of the solution in this folder, in order.
 pub fn load(solution: &Path) -> Result<Vec<Exercise>> {
+    load_as(solution)
+}
+
+/// Like [`load`], but parses the IDs.
+pub fn load_as<Id: DeserializeOwned + Display>(solution: &Path) -> Result<Vec<Declaration<Id>>> {
     let titles = solution.join("titles.toml");
     let mut titles: BTreeMap<String, String> =
         if titles.exists() { read_toml(&titles)? } else { BTreeMap::new() };
     let mut exercises = Vec::new();
     for path in files::with_extension(&solution.join("exercises"), "toml")? {
-        let mut exercise: Exercise = read_toml(&path)?;
-        if !path.ends_with(format!("{}.toml", exercise.id)) {
-            return Err(Error::FileName(path, exercise.id));
+        let mut exercise: Declaration<Id> = read_toml(&path)?;
+        let id = exercise.id.to_string();
+        if !path.ends_with(format!("{id}.toml")) {
+            return Err(Error::FileName(path, id));
         }
         if exercise.world.is_some() {
             exercise.starter = Some(starter(&path.with_extension("rs"))?);
         }
-        exercise.mistakes.extend(patches::load(solution, &exercise.id)?.into_iter().map(Mistake::from));
-        let bug = solution.join(REDIS_7_0).join(format!("{}.toml", exercise.id));
+        exercise.mistakes.extend(patches::load(solution, &id)?.into_iter().map(Mistake::from));
+        let bug = solution.join(REDIS_7_0).join(format!("{id}.toml"));
         exercise.bug = bug.is_file().then(|| read_toml(&bug)).transpose()?;
-        exercise.display_title = titles.remove(&exercise.id).unwrap_or_else(|| exercise.title.clone());
+        exercise.display_title = titles.remove(&id).unwrap_or_else(|| exercise.title.clone());
         exercises.push(exercise);
     }
     if let Some(id) = titles.into_keys().next() {
         return Err(Error::StrayTitle(solution.join("titles.toml"), id));
     }
-    exercises.sort_by_key(|exercise| number(&exercise.id));
+    exercises.sort_by_cached_key(|exercise| number(&exercise.id.to_string()));
     Ok(exercises)
 }
 

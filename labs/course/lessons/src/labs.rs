@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use crate::exercises::Exercise;
+use crate::exercises::Declaration;
 use crate::{Result, read_toml};
 
 /// One chapter's lab. Paths are relative to the repository root.
@@ -44,12 +44,12 @@ pub enum Priority {
 
 impl Lab {
     /// The priority of one of the lab's exercises.
-    pub fn priority(&self, exercise: &Exercise) -> Priority {
+    pub fn priority(&self, exercise: &Declaration<impl ToString>) -> Priority {
         if exercise.core {
             Priority::Core
         } else if exercise.world.is_some() {
             Priority::Design
-        } else if self.recommended.as_ref() == Some(&exercise.id) {
+        } else if self.recommended == Some(exercise.id.to_string()) {
             Priority::Recommended
         } else {
             Priority::Extra

@@ -130,7 +130,7 @@ fn declared(exercises: &[Exercise], lab: &Lab, with_code: bool, problems: &mut P
         if lab.layer && exercise.credit.as_ref().is_none_or(|credit| credit.phrase.trim().is_empty()) {
             report("needs a [credit]: the phrase with which a node's log credits the learner's code");
         }
-        if exercise.id.split('.').next() != Some(&lab.id.to_string()) {
+        if exercise.id.lab != lab.id {
             report("belongs to another lab");
         }
     }
@@ -140,7 +140,7 @@ fn declared(exercises: &[Exercise], lab: &Lab, with_code: bool, problems: &mut P
 fn patches_fit(repo: &Repo, lab: &Lab, problems: &mut Problems) -> Result<()> {
     let solution = repo.path(&lab.solution);
     for Exercise { id, file, chapter, .. } in exercises::load(repo, lab)? {
-        for patch in lessons::patches::load(&solution, &id)? {
+        for patch in lessons::patches::load(&solution, &id.to_string())? {
             let name = format!("{}/patches/{id}.toml, {}", repo::slashes(&lab.solution), patch.name);
             if patch.apply(&source::read(&solution.join(&file))?).is_none() {
                 problems.push(format!("{name}: `old` must occur exactly once in {file}"));

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
 use formats::report::{Design, Report, Score, State};
+use repository::exercise_id::ExerciseId;
 use repository::repo::{self, Repo};
 use repository::{exercises, source};
 use serde::Deserialize;
@@ -22,7 +23,7 @@ enum File {
 }
 
 /// The IDs of each lab's core exercises.
-type Core = BTreeMap<u32, Vec<String>>;
+type Core = BTreeMap<u32, Vec<ExerciseId>>;
 
 struct Learner {
     name: String,
@@ -49,7 +50,7 @@ pub(crate) fn class(repo: &Repo, named: &[PathBuf], csv: bool) -> Result<()> {
     let mut core = Core::new();
     for lab in &repo.labs {
         let exercises = exercises::load_all(repo, lab)?;
-        core.insert(lab.id, exercises.iter().filter(|one| one.core).map(|one| one.id.clone()).collect());
+        core.insert(lab.id, exercises.iter().filter(|one| one.core).map(|one| one.id).collect());
         for report in learners.iter_mut().filter_map(|learner| learner.labs.get_mut(&lab.id)) {
             let titles = report.exercises.iter_mut().map(|score| (&score.id, &mut score.title));
             for (id, title) in titles.chain(report.task.iter_mut().map(|task| (&task.id, &mut task.title))) {
@@ -149,7 +150,7 @@ fn passed_cores(learners: &[Learner], labs: &[u32], core: &Core, width: usize) -
     let mut lines = vec![format!("\n  {:<width$}{head}", "core")];
     for learner in learners {
         let passes =
-            |id: &&String| learner.exercises().any(|one| one.id == **id && one.state == State::Passed);
+            |id: &&ExerciseId| learner.exercises().any(|one| one.id == **id && one.state == State::Passed);
         let cell = |lab| match core.get(lab).filter(|ids| !ids.is_empty() && learner.labs.contains_key(lab)) {
             None => String::new(),
             Some(ids) if ids.iter().all(|id| passes(&id)) => "✓".into(),
@@ -184,12 +185,12 @@ fn right_answers(learners: &[Learner], labs: &[u32], width: usize) -> Vec<String
 
 /// The exercises that learners pass without having understood all of their questions.
 fn only_written(learners: &[Learner]) -> Vec<String> {
-    let mut open: BTreeMap<(u32, u32), String> = BTreeMap::new();
+    let mut open: BTreeMap<ExerciseId, String> = BTreeMap::new();
     for learner in learners {
         for one in
             learner.exercises().filter(|one| one.state == State::Passed && is_understood(one) == Some(false))
         {
-            open.entry(exercises::number(&one.id))
+            open.entry(ExerciseId::of(&one.id))
                 .and_modify(|line| line.push_str(", "))
                 .or_insert_with(|| format!("  {:<5} {}: ", one.id, one.title))
                 .push_str(&learner.name);
@@ -200,11 +201,10 @@ fn only_written(learners: &[Learner]) -> Vec<String> {
 
 /// The design tasks in which a learner has earned stars, with each learner's stars.
 fn designs(learners: &[Learner]) -> Vec<String> {
-    let mut tasks: BTreeMap<(u32, u32), (&Design, Vec<String>)> = BTreeMap::new();
+    let mut tasks: BTreeMap<ExerciseId, (&Design, Vec<String>)> = BTreeMap::new();
     for learner in learners {
         for design in learner.designs().filter(|design| design.stars.count() > 0) {
-            let (_, earned) =
-                tasks.entry(exercises::number(&design.id)).or_insert_with(|| (design, Vec::new()));
+            let (_, earned) = tasks.entry(ExerciseId::of(&design.id)).or_insert_with(|| (design, Vec::new()));
             earned.push(format!("{} {}", learner.name, "★".repeat(design.stars.count())));
         }
     }
@@ -216,10 +216,10 @@ fn designs(learners: &[Learner]) -> Vec<String> {
 
 /// The exercises that learners have tried and failed, with their known mistakes.
 fn stuck(learners: &[Learner]) -> Vec<String> {
-    let mut tries: BTreeMap<(u32, u32), Vec<&Score>> = BTreeMap::new();
+    let mut tries: BTreeMap<ExerciseId, Vec<&Score>> = BTreeMap::new();
     for exercise in learners.iter().flat_map(Learner::exercises).filter(|one| one.state != State::NotStarted)
     {
-        tries.entry(exercises::number(&exercise.id)).or_default().push(exercise);
+        tries.entry(ExerciseId::of(&exercise.id)).or_default().push(exercise);
     }
     let mut lines = Vec::new();
     for tried in tries.values() {
@@ -311,7 +311,8 @@ mod tests {
 
     #[test]
     fn the_class_report_has_all_tables() {
-        let core = Core::from([(0, vec!["0.1".into()]), (1, vec!["1.1".into(), "1.2".into()])]);
+        let core =
+            Core::from([(0, vec![ExerciseId::new(0, 1)]), (1, ["1.1", "1.2"].map(ExerciseId::of).into())]);
         assert_eq!(tables(&three(), &core).join("\n"), include_str!("expected/class.txt"));
     }
 

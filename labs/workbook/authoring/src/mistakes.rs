@@ -16,6 +16,7 @@ use std::collections::BTreeMap;
 use anyhow::{Context, Result, bail};
 use formats::report::{Report, Score, State};
 use regions::copy::{Choice, Source};
+use repository::exercise_id::ExerciseId;
 use repository::exercises;
 use repository::generate::catalog::{self, Failure};
 use repository::lab_copies::Purpose;
@@ -49,40 +50,41 @@ pub(crate) fn mistakes(repo: &Repo, lab: &Lab, record: bool, sample: bool) -> Re
         good &= holds;
     }
     let recorded = catalog::read(repo, lab)?;
-    let needs = |id: &str| -> Option<Vec<String>> {
-        let others = exercises.iter().map(|other| &other.id).filter(|other| *other != id);
-        Some(others.filter(|other| reached.contains(&(id.to_string(), (*other).clone()))).cloned().collect())
+    let needs = |id: ExerciseId| -> Option<Vec<String>> {
+        let others = exercises.iter().map(|other| other.id).filter(|other| *other != id);
+        Some(others.filter(|other| reached.contains(&(id, *other))).map(String::from).collect())
     };
-    for id in exercises.iter().map(|exercise| &exercise.id) {
-        let was = recorded.exercise(id).and_then(|exercise| exercise.needs.clone());
+    for id in exercises.iter().map(|exercise| exercise.id) {
+        let was = recorded.exercise(&id.to_string()).and_then(|exercise| exercise.needs.clone());
         if !record && was.is_some() && was != needs(id) {
             println!("  ✗ {id} now needs other exercises, {:?}; record again", needs(id).unwrap_or_default());
             good = false;
         }
     }
     let questions = lessons::questions::load(&repo.root, lab.id)?;
-    let mut found: BTreeMap<(String, String), Failure> = BTreeMap::new();
+    let mut found: BTreeMap<(ExerciseId, String), Failure> = BTreeMap::new();
     for exercise in &exercises {
         for mistake in &exercise.mistakes {
             let name = format!("{}/{}", exercise.id, mistake.name);
-            let untouched = exercises.iter().map(|other| other.id.as_str()).filter(|other| {
-                *other != exercise.id && !reached.contains(&((*other).to_string(), exercise.id.clone()))
-            });
+            let untouched = exercises
+                .iter()
+                .map(|other| other.id)
+                .filter(|other| *other != exercise.id && !reached.contains(&(*other, exercise.id)));
             let report = runner.run_with(&name, untouched)?;
-            let outcome = caught(&report, &exercise.id)
+            let outcome = caught(&report, exercise.id)
                 .map(|fingerprint| Failure { fingerprint, run: runner.failed_run_checksum() });
-            let expected = catalog::failure(&recorded, &exercise.id, &mistake.name);
+            let expected = catalog::failure(&recorded, exercise.id, &mistake.name);
             let is_named = report.open().any(|score| cause(score) == Some(&mistake.name));
             let problem = match &outcome {
                 Err(error) => Some(error.to_string()),
-                Ok(failure) => same_fingerprint(&found, &exercise.id, &failure.fingerprint).or_else(|| {
+                Ok(failure) => same_fingerprint(&found, exercise.id, &failure.fingerprint).or_else(|| {
                     let is_recorded = *failure == expected && is_named;
                     (!record && !is_recorded)
                         .then(|| changed_fingerprint(&expected.fingerprint, &failure.fingerprint))
                 }),
             };
             let mut problems = Vec::from_iter(problem);
-            problems.extend(wrong_choices(&questions, &exercise.id, &mistake.name, &runner.failed_run()));
+            problems.extend(wrong_choices(&questions, exercise.id, &mistake.name, &runner.failed_run()));
             if problems.is_empty() {
                 println!("  ✓ {name}");
             }
@@ -91,7 +93,7 @@ pub(crate) fn mistakes(repo: &Repo, lab: &Lab, record: bool, sample: bool) -> Re
                 good = false;
             }
             if let Ok(failure) = outcome {
-                found.insert((exercise.id.clone(), mistake.name.clone()), failure);
+                found.insert((exercise.id, mistake.name.clone()), failure);
             }
         }
     }
@@ -105,11 +107,10 @@ pub(crate) fn mistakes(repo: &Repo, lab: &Lab, record: bool, sample: bool) -> Re
 pub(crate) fn write_catalog(
     repo: &Repo,
     lab: &Lab,
-    needs: impl Fn(&str) -> Option<Vec<String>>,
-    found: &BTreeMap<(String, String), Failure>,
+    needs: impl Fn(ExerciseId) -> Option<Vec<String>>,
+    found: &BTreeMap<(ExerciseId, String), Failure>,
 ) -> Result<()> {
-    let failure =
-        |id: &str, name: &str| found.get(&(id.to_string(), name.to_string())).cloned().unwrap_or_default();
+    let failure = |id, name: &str| found.get(&(id, name.to_string())).cloned().unwrap_or_default();
     let path = lab.suite().join("catalog.json");
     repo::write(&repo.path(&path), &catalog::text_with(repo, lab, needs, failure)?)?;
     println!("  Recorded {} fingerprints in {}.", found.len(), repo::slashes(&path));
@@ -117,7 +118,7 @@ pub(crate) fn write_catalog(
 }
 
 /// The fingerprint of the failure, if exactly this exercise failed.
-pub(crate) fn caught(report: &Report, id: &str) -> Result<String> {
+pub(crate) fn caught(report: &Report, id: ExerciseId) -> Result<String> {
     let own =
         report.exercises.iter().find(|score| score.id == id).context("the exercise is not in the suite")?;
     if let Some(other) = report.open().find(|score| score.id != id) {
@@ -138,11 +139,11 @@ pub(crate) fn cause(score: &Score) -> Option<&String> {
 
 /// Reports another mistake of the exercise that has the same fingerprint.
 pub(crate) fn same_fingerprint(
-    found: &BTreeMap<(String, String), Failure>,
-    id: &str,
+    found: &BTreeMap<(ExerciseId, String), Failure>,
+    id: ExerciseId,
     fingerprint: &str,
 ) -> Option<String> {
-    let same = found.iter().find(|((other, _), seen)| other == id && seen.fingerprint == fingerprint);
+    let same = found.iter().find(|((other, _), seen)| *other == id && seen.fingerprint == fingerprint);
     same.map(|((_, name), _)| format!("has the same fingerprint as {name}: \"{fingerprint}\""))
 }
 
@@ -174,8 +175,9 @@ mod tests {
             let diagnosis = Some(Diagnosis { fingerprint: format!("of {id}"), mistake: None });
             Score { id: id.into(), state, diagnosis, ..Score::default() }
         };
-        let caught =
-            |own, other| caught(&Report::new(0, vec![score("0.1", own), score("0.2", other)], None), "0.1");
+        let caught = |own, other| {
+            caught(&Report::new(0, vec![score("0.1", own), score("0.2", other)], None), ExerciseId::of("0.1"))
+        };
         assert_eq!(caught(State::Failed, State::Passed).unwrap(), "of 0.1");
         let error = |own, other| caught(own, other).unwrap_err().to_string();
         assert_eq!(error(State::Passed, State::Passed), "is not caught: the exercise passes");

@@ -12,6 +12,7 @@ use formats::run::FailedRun;
 use regions::copy::{self, CHOSEN, Choice, Fallback, Generator, Source};
 use regions::files::write_if_changed;
 use repository::cargo::{self, cargo};
+use repository::exercise_id::ExerciseId;
 use repository::exercises::Exercise;
 use repository::generate::shim;
 use repository::lab_copies::Purpose;
@@ -37,47 +38,43 @@ impl Runner {
     pub(crate) fn run_unchanged(
         &self,
         exercises: &[Exercise],
-    ) -> Result<(Report, BTreeSet<(String, String)>)> {
+    ) -> Result<(Report, BTreeSet<(ExerciseId, ExerciseId)>)> {
         let marks = self.crate_dir.join(MARKS);
         let _ = fs::remove_dir_all(&marks);
         fs::create_dir_all(&marks).with_context(|| marks.display().to_string())?;
         let report = self.run(&mut self.command())?;
-        let ids = || exercises.iter().map(|exercise| &exercise.id);
-        let pairs = ids().flat_map(|runs| ids().map(move |region| (runs.clone(), region.clone())));
+        let ids = || exercises.iter().map(|exercise| exercise.id);
+        let pairs = ids().flat_map(|runs| ids().map(move |region| (runs, region)));
         let reached =
             pairs.filter(|(runs, region)| marks.join(format!("{runs} {region}")).exists()).collect();
         Ok((report, reached))
     }
 
     /// Runs the suite with one choice, skipping the exercises in `without`, and returns the report.
-    pub(crate) fn run_with<'a>(
-        &self,
-        choice: &str,
-        without: impl Iterator<Item = &'a str>,
-    ) -> Result<Report> {
+    pub(crate) fn run_with(&self, choice: &str, without: impl Iterator<Item = ExerciseId>) -> Result<Report> {
         let mut command = self.command();
         command.env(CHOSEN, choice);
         let _ = fs::remove_file(self.failed_run());
         command.env("SCORE_RUNS", self.failed_run());
-        self.run(command.args(without.flat_map(|id| ["--skip", id])))
+        self.run(command.args(without.flat_map(|id| ["--skip".to_owned(), id.to_string()])))
     }
 
     /// Scores one exercise with one choice. Returns the report, and the screen as a terminal of 80 columns
     /// shows it.
-    pub(crate) fn screen(&self, choice: &str, id: &str) -> Result<(Report, String)> {
+    pub(crate) fn screen(&self, choice: &str, id: ExerciseId) -> Result<(Report, String)> {
         let screen = self.report().with_file_name("screen.txt");
         let mut command = self.command();
-        command.env(CHOSEN, choice).env("COLUMNS", "80").args([id, "--color", "never"]);
+        command.env(CHOSEN, choice).env("COLUMNS", "80").args([&id.to_string(), "--color", "never"]);
         let report = self.run(command.stdout(fs::File::create(&screen)?))?;
         Ok((report, repo::read(&screen)?))
     }
 
     /// Scores the design task with one choice, in this many storms. Returns the stars and the screen. Several
     /// calls may run at a time.
-    pub(crate) fn stars(&self, choice: &str, id: &str, storms: Option<u64>) -> Result<(Stars, String)> {
+    pub(crate) fn stars(&self, choice: &str, id: ExerciseId, storms: Option<u64>) -> Result<(Stars, String)> {
         let json = scoring::temporary_file()?;
         let mut command = self.command();
-        command.arg(id).env(CHOSEN, choice).env("SCORE_JSON", &json).stdout(Stdio::piped());
+        command.arg(id.to_string()).env(CHOSEN, choice).env("SCORE_JSON", &json).stdout(Stdio::piped());
         command.envs(storms.map(|storms| ("STORM_SEEDS", storms.to_string())));
         let output = command.output().with_context(|| format!("cannot run {}", self.program.display()))?;
         let design = Report::read(&json).and_then(|report| report.task);
@@ -125,7 +122,7 @@ impl Runner {
 }
 
 /// A statement that creates a marker file the first time the scored exercise executes a body.
-fn mark(folder: &Path, exercise: &str) -> String {
+fn mark(folder: &Path, exercise: ExerciseId) -> String {
     format!(
         "{{ static FIRST: ::std::sync::Once = ::std::sync::Once::new(); FIRST.call_once(|| \
          if let Ok(scored) = ::std::env::var(\"SCORE_CHILD\") {{ \
@@ -161,7 +158,7 @@ pub(crate) fn build(
     let marks = crate_dir.join(MARKS);
     Generator::new(&crate_dir).write_crate(sources, choices, |region| match task {
         Some(_) => Fallback::Own,
-        None => Fallback::After(mark(&marks, &region.id)),
+        None => Fallback::After(mark(&marks, ExerciseId::of(&region.id))),
     })?;
     let shim =
         shim::text(lab, &package, task).replace("../../../", &format!("{}/", repo::slashes(&repo.root)));

@@ -19,6 +19,7 @@ use node_control::status::exercise_calls::{self, Credit};
 use node_control::topology::{Node, Plan};
 use node_control::wait::{now, wait_until};
 use node_control::{client, partition, ports};
+use repository::exercise_id::ExerciseId;
 use repository::repo::Repo;
 
 use crate::client::{Client, LISTS, create_cluster, start_tool};
@@ -44,7 +45,7 @@ pub(crate) const MIN_POLLS: u32 = 100;
 const MOVED_SLOTS: usize = 16384 / LISTS;
 
 /// The exercises that run in `ha-cli` (redirections and resharding), where calls are not counted.
-const IN_RESHARD: [(u32, u32); 3] = [(8, 6), (8, 7), (8, 8)];
+const IN_RESHARD: [ExerciseId; 3] = [ExerciseId::new(8, 6), ExerciseId::new(8, 7), ExerciseId::new(8, 8)];
 
 /// Starts the nodes of a stage, and runs its incidents until the nodes fail to recover from one. The nodes
 /// are left running.
@@ -95,7 +96,7 @@ struct Driver<'a> {
     /// The credits that are already in the record.
     credits: BTreeSet<Credit>,
     /// The call counts that were read last, by node number and exercise.
-    calls: BTreeMap<(u16, (u32, u32)), u64>,
+    calls: BTreeMap<(u16, ExerciseId), u64>,
     record: Record,
 }
 

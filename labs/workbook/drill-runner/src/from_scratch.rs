@@ -16,6 +16,7 @@ use formats::report::State;
 use lessons::programs::{LAB, Program, REPLICA, SENTINEL};
 use node_control::folders::nodes_folder;
 use node_control::topology::{Plan, Shape};
+use repository::exercise_id::ExerciseId;
 use repository::repo::Repo;
 use repository::{cargo, scoring};
 use terminal::say;
@@ -58,7 +59,7 @@ pub(crate) fn run(repo: &Repo, selected: &[Program], options: &Options) -> Resul
 fn finished(repo: &Repo, selected: &[Program]) -> Result<Vec<Program>> {
     say!("  Running the tests of lab {LAB} …");
     let package = repo.lab(LAB)?.package();
-    let ids: Vec<String> = selected.iter().map(|program| program.id.to_owned()).collect();
+    let ids = Vec::from_iter(selected.iter().map(|program| ExerciseId::of(program.id)));
     let report = scoring::run_suite(repo, &package, &ids, false)?;
     let report = report.with_context(|| format!("`cargo test -p {package}` gives no score"))?;
     let mut finished = Vec::new();

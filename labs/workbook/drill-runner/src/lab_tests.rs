@@ -7,7 +7,7 @@ use anyhow::{Context, Result};
 use colored::Colorize;
 use formats::report::{Diagnosis, HISTORY, Report, Score};
 use node_control::programs::mine;
-use repository::exercises::{self, Exercise};
+use repository::exercises::Exercise;
 use repository::repo::{Lab, Repo};
 use repository::scoring;
 use terminal::say;
@@ -26,8 +26,8 @@ pub(crate) fn failing<'a>(
 ) -> Result<Option<Vec<&'a Exercise>>> {
     let mut failing = Vec::new();
     for lab in labs {
-        let of_lab = written.iter().filter(|exercise| exercises::number(&exercise.id).0 == lab.id);
-        let ids = scoring::failing_now(repo, lab, of_lab.map(|exercise| exercise.id.clone()).collect())?;
+        let of_lab = written.iter().filter(|exercise| exercise.id.lab == lab.id);
+        let ids = scoring::failing_now(repo, lab, of_lab.map(|exercise| exercise.id).collect())?;
         let ids = ids.with_context(|| {
             let changes = mine::changes_to_given_code(repo, &[lab.id]).unwrap_or_default();
             format!("`cargo test -p {}` gives no score, so no node was started{changes}", lab.package())
@@ -58,7 +58,8 @@ fn has_kind(score: &Score, kinds: &[&str]) -> bool {
 
 /// A wrong result is left for the nodes to show. Any other failure gets the test's explanation.
 fn describe(exercise: &Exercise, score: &Score) -> String {
-    let mut text = format!("  Exercise {} ({}) fails its test.", exercise.id.bold(), exercise.display_title);
+    let mut text =
+        format!("  Exercise {} ({}) fails its test.", exercise.id.to_string().bold(), exercise.display_title);
     if has_kind(score, &RUNAWAYS) || has_kind(score, &CRASHES) {
         let lines = score.happened.iter().chain(score.details.iter().flatten());
         text.extend(lines.map(|line| format!("\n    {line}")));

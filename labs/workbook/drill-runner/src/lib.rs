@@ -46,6 +46,7 @@ use node_control::programs::Programs;
 use node_control::programs::mine::{self, Author};
 use node_control::topology::{FIRST_PORT, Plan, first_port};
 use node_control::{heartbeat, lifecycle, locks, logs, ports, process, shell};
+use repository::exercise_id::ExerciseId;
 use repository::lab_name;
 use repository::repo::{Lab, Repo};
 use terminal::say;
@@ -150,7 +151,7 @@ fn run_subject(repo: &Repo, options: &Options) -> Result<bool> {
     }
     let written = authors.iter().filter(|(_, author)| *author != Author::Reference);
     let written = Vec::from_iter(written.map(|(exercise, _)| exercise));
-    let ids = Vec::from_iter(written.iter().map(|exercise| exercise.id.clone()));
+    let ids = Vec::from_iter(written.iter().map(|exercise| exercise.id));
     let mut targets = promises::targets(repo, &Vec::from_iter(labs.iter().map(|lab| lab.id)), &ids)?;
 
     choose_ports(repo, &mut stages, options.port)?;
@@ -158,7 +159,7 @@ fn run_subject(repo: &Repo, options: &Options) -> Result<bool> {
     let nodes = Vec::from_iter(stages.iter().flat_map(|stage| stage.plan.nodes()));
     let programs = Programs::make_without_listing_authors(repo, &Vec::from_iter(&nodes))?;
 
-    let failing_ids = Vec::from_iter(failing.iter().map(|exercise| exercise.id.as_str()));
+    let failing_ids = Vec::from_iter(failing.iter().map(|exercise| exercise.id));
     let path = nodes_folder(repo).join("drill.log");
     let narration = Narration::new(&path, shell::path(repo, &path))?;
     let attack = Attack { failing: &failing_ids, wants_logs: options.keep, hang: &Hang::default() };
@@ -237,7 +238,7 @@ fn keep_nodes(
     programs: &Programs,
     records: &[Record],
     targets: &mut [Target],
-    failing: &[&str],
+    failing: &[ExerciseId],
     port: u16,
 ) {
     // The verdict points to the logs of a failed stage, which other nodes would overwrite.

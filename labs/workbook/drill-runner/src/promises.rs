@@ -31,7 +31,7 @@ use node_control::lifecycle;
 use node_control::programs::Programs;
 use node_control::topology::{Plan, Shape, without};
 use node_control::wait::now;
-use repository::exercises;
+use repository::exercise_id::ExerciseId;
 use repository::repo::Repo;
 use supervisor::Ports;
 
@@ -70,13 +70,15 @@ enum Untested {
 struct Trial {
     chapter: u32,
     experiment: TerminalExperiment,
-    /// The exercises under test that the learner has written. Tests put known mistakes here.
+    /// The exercises under test that the learner has written.
+    under_test: Vec<ExerciseId>,
+    /// What the nodes run in place of the reference: those exercises, or in tests known mistakes.
     choices: Vec<String>,
     /// The folder of the nodes' logs.
     folder: PathBuf,
     finding: Finding,
     /// The learner's exercises that ran in the nodes.
-    calls: Vec<(u32, u32)>,
+    calls: Vec<ExerciseId>,
     /// Whether the drill gave up this experiment, because a node had hung elsewhere.
     is_skipped: bool,
 }
@@ -98,7 +100,7 @@ impl Hang {
 /// What the drill knows before the experiments, and shares with them.
 pub(crate) struct Attack<'a> {
     /// The exercises that fail their tests.
-    pub(crate) failing: &'a [&'a str],
+    pub(crate) failing: &'a [ExerciseId],
     /// Whether the incidents also run to leave logs of a failing exercise that has broken no promise.
     pub(crate) wants_logs: bool,
     pub(crate) hang: &'a Hang,
@@ -108,14 +110,14 @@ impl Attack<'_> {
     /// Whether the incidents are worth running after these first trials.
     fn needs_incidents(&self, trials: &[Trial]) -> bool {
         let broken = || trials.iter().filter(|trial| trial.is_broken());
-        let is_blamed = |id: &&str| broken().any(|trial| blame::suspects(trial, self.failing).contains(id));
+        let is_blamed = |id| broken().any(|trial| blame::suspects(trial, self.failing).contains(id));
         let lacks_logs = self.wants_logs && !self.failing.iter().all(is_blamed);
         !self.hang.has_happened() && (broken().count() == 0 || lacks_logs)
     }
 }
 
 /// The promises of these chapters, and those of other chapters that a `written` exercise can break.
-pub(crate) fn targets(repo: &Repo, chapters: &[u32], written: &[String]) -> Result<Vec<Target>> {
+pub(crate) fn targets(repo: &Repo, chapters: &[u32], written: &[ExerciseId]) -> Result<Vec<Target>> {
     let mut targets = Vec::new();
     for chapter in repo.labs.iter().filter(|lab| lab.layer).map(|lab| lab.id) {
         let experiments = terminal_experiments::load(&repo.root, chapter)?;
@@ -125,16 +127,16 @@ pub(crate) fn targets(repo: &Repo, chapters: &[u32], written: &[String]) -> Resu
         for promise in promises::load(&repo.root, chapter)? {
             let own = experiments.all.iter().filter(|experiment| experiment.promise == promise.id);
             let mut trials = Vec::from_iter(own.zip(1..).map(|(experiment, number)| {
-                let choices =
-                    experiment.exercises.iter().filter(|id| written.contains(id)).cloned().collect();
-                Trial::new(repo, chapter, number, experiment.clone(), choices)
+                let ids = experiment.exercises.iter().map(|id| ExerciseId::of(id));
+                let under_test = ids.filter(|id| written.contains(id)).collect();
+                Trial::new(repo, chapter, number, experiment.clone(), under_test)
             }));
-            trials.retain(|trial| !trial.choices.is_empty());
+            trials.retain(|trial| !trial.under_test.is_empty());
 
-            let exercise = promise.exercise.clone().unwrap_or_default();
+            let exercise = ExerciseId::of(promise.exercise.as_deref().unwrap_or_default());
             let untested = if !cfg!(unix) && trials.extract_if(.., |trial| trial.freezes()).count() > 0 {
                 Untested::Impossible("Windows cannot freeze a process".into())
-            } else if let Some(place) = without::runs_outside(&exercise) {
+            } else if let Some(place) = without::runs_outside(exercise) {
                 Untested::Impossible(format!("{exercise} runs in {place}, not in a node"))
             } else {
                 experiments
@@ -165,7 +167,7 @@ pub(crate) fn attack<T>(
     let _ = fs::remove_dir_all(experiments_folder(repo));
     let programs = &programs.with_reference_client();
     let mut trials = Vec::from_iter(targets.iter_mut().flat_map(|target| &mut target.trials));
-    let is_first = |trial: &Trial| trial.choices.iter().any(|id| attack.failing.contains(&id.as_str()));
+    let is_first = |trial: &Trial| trial.under_test.iter().any(|id| attack.failing.contains(id));
     trials.sort_by_key(|trial| !is_first(trial));
     let first_count = trials.iter().filter(|trial| is_first(trial)).count();
 
@@ -216,7 +218,7 @@ pub(crate) fn keep_broken(
     repo: &Repo,
     programs: &Programs,
     targets: &mut [Target],
-    failing: &[&str],
+    failing: &[ExerciseId],
     port: u16,
 ) {
     let Some(target) = report::featured(targets, failing).map(|index| &mut targets[index]) else { return };
@@ -234,7 +236,7 @@ pub(crate) fn keep_broken(
 }
 
 /// The learner's exercises that ran in any experiment.
-pub(crate) fn calls(targets: &[Target]) -> BTreeSet<(u32, u32)> {
+pub(crate) fn calls(targets: &[Target]) -> BTreeSet<ExerciseId> {
     targets.iter().flat_map(|target| &target.trials).flat_map(|trial| trial.calls.clone()).collect()
 }
 
@@ -243,6 +245,11 @@ fn experiments_folder(repo: &Repo) -> PathBuf {
 }
 
 impl Target {
+    /// The exercise that keeps the promise. Each promise of a lab that nodes run has one.
+    fn exercise(&self) -> ExerciseId {
+        ExerciseId::of(self.promise.exercise.as_deref().unwrap_or_default())
+    }
+
     pub(crate) fn is_broken(&self) -> bool {
         self.trials.iter().any(Trial::is_broken)
     }
@@ -259,11 +266,21 @@ impl Trial {
         chapter: u32,
         number: usize,
         experiment: TerminalExperiment,
-        choices: Vec<String>,
+        under_test: Vec<ExerciseId>,
     ) -> Trial {
+        let choices = under_test.iter().map(ExerciseId::to_string).collect();
         let folder = experiments_folder(repo).join(format!("{chapter}-{}-{number}", experiment.promise));
         let finding = Finding::Inconclusive("the drill ran out of time".into());
-        Trial { chapter, experiment, choices, folder, finding, calls: Vec::new(), is_skipped: false }
+        Trial {
+            chapter,
+            experiment,
+            under_test,
+            choices,
+            folder,
+            finding,
+            calls: Vec::new(),
+            is_skipped: false,
+        }
     }
 
     fn is_broken(&self) -> bool {
@@ -279,7 +296,7 @@ impl Trial {
     }
 
     fn setup<'a>(&'a self, repo: Repo, programs: &'a Programs, port: u16) -> Setup<'a> {
-        let labs = BTreeSet::from_iter(self.choices.iter().map(|choice| exercises::number(choice).0));
+        let labs = BTreeSet::from_iter(self.under_test.iter().map(|id| id.lab));
         let plan = Plan {
             shape: Shape::of_chapter(self.chapter),
             mine: Vec::from_iter(labs),
@@ -311,7 +328,7 @@ impl Trial {
         trial
     }
 
-    fn attempt(&self, repo: &Repo, programs: &Programs, shows_damage: bool) -> (Finding, Vec<(u32, u32)>) {
+    fn attempt(&self, repo: &Repo, programs: &Programs, shows_damage: bool) -> (Finding, Vec<ExerciseId>) {
         let mut reservation = Ports::with_bus_ports(PORTS);
         let count = Plan { shape: Shape::of_chapter(self.chapter), ..Plan::default() }.nodes().len();
         let Some(port) = reservation.take_consecutive(count as u16) else {

@@ -9,7 +9,7 @@ use std::ops::Range;
 
 use node_control::status::exercise_calls::Credit;
 use node_control::topology::Shape;
-use repository::exercises;
+use repository::exercise_id::ExerciseId;
 use serde::Deserialize;
 
 use crate::health::Problem;
@@ -60,7 +60,7 @@ pub(crate) struct Phase {
     /// The log lines about the learner's code during the phase.
     pub(crate) credits: Vec<Credit>,
     /// The exercises in which the learner's code ran during the phase.
-    pub(crate) ran: BTreeSet<(u32, u32)>,
+    pub(crate) ran: BTreeSet<ExerciseId>,
 }
 
 /// The acknowledged writes that were lost with a master that was replaced.
@@ -84,7 +84,7 @@ pub(crate) struct Record {
     /// The table of the nodes' roles, if they have not recovered from an incident.
     pub(crate) final_state: String,
     /// The exercises in which the learner's code has run.
-    pub(crate) ran: BTreeSet<(u32, u32)>,
+    pub(crate) ran: BTreeSet<ExerciseId>,
 }
 
 impl Record {
@@ -105,15 +105,15 @@ impl Record {
     }
 
     /// Notes that these exercises have run in the current phase.
-    pub(crate) fn add_runs(&mut self, exercises: &[(u32, u32)]) {
+    pub(crate) fn add_runs(&mut self, exercises: &[ExerciseId]) {
         self.ran.extend(exercises);
         if let Some(phase) = self.phases.last_mut() {
             phase.ran.extend(exercises);
         }
     }
 
-    pub(crate) fn has_run(&self, exercise: &str) -> bool {
-        self.ran.contains(&exercises::number(exercise))
+    pub(crate) fn has_run(&self, exercise: ExerciseId) -> bool {
+        self.ran.contains(&exercise)
     }
 
     pub(crate) fn acknowledged(&self, writes: Range<usize>) -> usize {

@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 use colored::Colorize;
 use node_control::programs::mine::{Author, listed};
 use node_control::status::exercise_calls::Credit;
-use repository::exercises::{self, Exercise};
+use repository::exercise_id::ExerciseId;
+use repository::exercises::Exercise;
 
 use crate::record::{Loss, Phase, Record};
 use crate::{Scope, stages};
@@ -36,7 +37,7 @@ pub(crate) fn log_lines(credits: &BTreeSet<Credit>) -> Vec<String> {
 /// who wrote each exercise of the drill.
 pub(crate) fn render(
     records: &[Record],
-    elsewhere: &BTreeSet<(u32, u32)>,
+    elsewhere: &BTreeSet<ExerciseId>,
     authors: &[(Exercise, Author)],
     scope: Scope,
 ) -> String {
@@ -106,8 +107,8 @@ pub(crate) fn losses(records: &[Record]) -> String {
 /// them.
 fn decisions(record: &Record, authors: &[(Exercise, Author)]) -> String {
     let logged = |phase: &Phase| phase.credits.iter().flat_map(Credit::deciders).collect::<BTreeSet<_>>();
-    let titles = |ids: &BTreeSet<(u32, u32)>| -> Vec<String> {
-        let is_chosen = |exercise: &&Exercise| ids.contains(&exercises::number(&exercise.id));
+    let titles = |ids: &BTreeSet<ExerciseId>| -> Vec<String> {
+        let is_chosen = |exercise: &&Exercise| ids.contains(&exercise.id);
         let chosen = Vec::from_iter(authors.iter().map(|(exercise, _)| exercise).filter(is_chosen));
         if chosen.len() <= MAX_TITLES {
             return chosen
@@ -115,7 +116,7 @@ fn decisions(record: &Record, authors: &[(Exercise, Author)]) -> String {
                 .map(|exercise| format!("{} {}", exercise.id, exercise.display_title))
                 .collect();
         }
-        let mut ids = Vec::from_iter(chosen.iter().map(|exercise| exercises::number(&exercise.id)));
+        let mut ids = Vec::from_iter(chosen.iter().map(|exercise| exercise.id));
         ids.sort_unstable();
         terminal::wrap(&listed(&ids), 46)
     };
@@ -126,7 +127,7 @@ fn decisions(record: &Record, authors: &[(Exercise, Author)]) -> String {
     let Some((start, incidents)) = record.phases.split_first() else { return String::new() };
     let all_logged: BTreeSet<_> = incidents.iter().flat_map(logged).collect();
     let written = authors.iter().filter(|(_, author)| *author != Author::Reference);
-    let written: BTreeSet<_> = written.map(|(exercise, _)| exercises::number(&exercise.id)).collect();
+    let written: BTreeSet<_> = written.map(|(exercise, _)| exercise.id).collect();
     let unlogged = &written - &all_logged;
     let mut text = rows("from the start", titles(&(&start.ran & &unlogged)));
     for phase in incidents {
@@ -137,17 +138,17 @@ fn decisions(record: &Record, authors: &[(Exercise, Author)]) -> String {
 }
 
 /// For each lab: which of the learner's exercises ran, which did not, and where the reference was used.
-fn authorship(ran: &BTreeSet<(u32, u32)>, authors: &[(Exercise, Author)]) -> String {
-    let has_run = |exercise: &Exercise| ran.contains(&exercises::number(&exercise.id));
+fn authorship(ran: &BTreeSet<ExerciseId>, authors: &[(Exercise, Author)]) -> String {
+    let has_run = |exercise: &Exercise| ran.contains(&exercise.id);
     let heading = format!("\n  {}\n", "Whose code ran".bold());
     if authors.iter().all(|(_, author)| *author == Author::Reference) {
         return heading + "    You have written nothing yet for this drill. The reference was used.\n";
     }
-    let lab_of = |(exercise, _): &(Exercise, Author)| exercises::number(&exercise.id).0;
+    let lab_of = |(exercise, _): &(Exercise, Author)| exercise.id.lab;
     let line = |lab: &[(Exercise, Author)]| {
         let part = |label: &str, matches: &dyn Fn(&Exercise, Author) -> bool| {
             let matching = lab.iter().filter(|(exercise, author)| matches(exercise, *author));
-            let ids: Vec<_> = matching.map(|(exercise, _)| exercises::number(&exercise.id)).collect();
+            let ids: Vec<_> = matching.map(|(exercise, _)| exercise.id).collect();
             (!ids.is_empty()).then(|| format!("{label}: {}", listed(&ids)))
         };
         let parts = [
@@ -162,12 +163,12 @@ fn authorship(ran: &BTreeSet<(u32, u32)>, authors: &[(Exercise, Author)]) -> Str
 }
 
 /// Names the drills that run those of the learner's exercises that did not run in this one.
-fn other_drills(ran: &BTreeSet<(u32, u32)>, authors: &[(Exercise, Author)], scope: Scope) -> String {
+fn other_drills(ran: &BTreeSet<ExerciseId>, authors: &[(Exercise, Author)], scope: Scope) -> String {
     let written = authors.iter().filter(|(_, author)| *author != Author::Reference);
-    let ids = written.map(|(exercise, _)| exercises::number(&exercise.id)).filter(|id| !ran.contains(id));
+    let ids = written.map(|(exercise, _)| exercise.id).filter(|id| !ran.contains(id));
     let elsewhere: Vec<_> =
         ids.filter_map(|id| Some((stages::drill_for(id).filter(|drill| *drill != scope)?, id))).collect();
-    let line = |group: &[(Scope, (u32, u32))]| {
+    let line = |group: &[(Scope, ExerciseId)]| {
         let ids = listed(&Vec::from_iter(group.iter().map(|(_, id)| *id)));
         let drill = if let Scope::Lab(lab) = group[0].0 { lab.to_string() } else { "all".into() };
         format!("    To run {ids}: cargo workbook drill {drill}\n")
@@ -192,7 +193,7 @@ mod tests {
     use super::*;
 
     fn exercise(id: &str, title: &str) -> Exercise {
-        Exercise { id: id.into(), display_title: title.into(), ..Exercise::default() }
+        Exercise { id: ExerciseId::of(id), display_title: title.into(), ..Exercise::default() }
     }
 
     fn text(mut record: Record) -> String {
@@ -206,7 +207,7 @@ mod tests {
             "1:X 2 * read by your code (5.2), for the first time",
         ];
         record.phases[1].credits.extend(log.iter().filter_map(|line| Credit::parse("sentinel-1", line)));
-        record.ran.insert((5, 1));
+        record.ran.insert(ExerciseId::new(5, 1));
         terminal::plain(&render(&[record], &BTreeSet::new(), &authors, Scope::Lab(5)))
     }
 
@@ -235,8 +236,13 @@ mod tests {
         // A reshard counts as a run of 8.7, whoever wrote it.
         authors.push((exercise("8.7", "Migrating"), Author::Reference));
         let mut record = Record::example(&[]);
-        record.phases[0].ran = [(3, 2), (5, 1)].into();
-        record.add_runs(&[(3, 2), (3, 6), (5, 1), (8, 7)]);
+        record.phases[0].ran = [ExerciseId::new(3, 2), ExerciseId::new(5, 1)].into();
+        record.add_runs(&[
+            ExerciseId::new(3, 2),
+            ExerciseId::new(3, 6),
+            ExerciseId::new(5, 1),
+            ExerciseId::new(8, 7),
+        ]);
         record.phases[1].credits.extend(Credit::parse("sentinel-1", "1:X 1 # x, voted by your code (5.1)"));
         let expected = "
     Your code decided:
@@ -247,7 +253,7 @@ mod tests {
         assert_eq!(decisions(&record, &authors), expected);
         for id in ["0.1", "0.2", "0.3", "1.4", "1.6"] {
             authors.push((exercise(id, ""), Author::Learner));
-            record.phases[0].ran.insert(exercises::number(id));
+            record.phases[0].ran.insert(ExerciseId::of(id));
         }
         let many = decisions(&record, &authors);
         assert!(many.contains("from the start              0.1 to 0.3, 1.4, 1.6, 3.2\n"), "{many}");
@@ -263,7 +269,7 @@ mod tests {
         ];
         let advice = |scope| {
             let report = render(
-                &[Record { ran: [(11, 1)].into(), ..Record::example(&[]) }],
+                &[Record { ran: [ExerciseId::new(11, 1)].into(), ..Record::example(&[]) }],
                 &BTreeSet::new(),
                 &authors,
                 scope,

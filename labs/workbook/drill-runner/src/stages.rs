@@ -5,6 +5,7 @@ use std::process::Command;
 use anyhow::{Result, bail};
 use node_control::programs::find_redis;
 use node_control::topology::{Plan, Shape};
+use repository::exercise_id::ExerciseId;
 use terminal::say;
 
 use crate::Scope;
@@ -122,8 +123,8 @@ pub(crate) fn capstone(labs: &[u32]) -> Vec<Stage> {
 }
 
 /// The drill whose incidents run an exercise that the other drills may miss.
-pub(crate) fn drill_for(exercise: (u32, u32)) -> Option<Scope> {
-    (exercise.0 == 11).then_some(Scope::Lab(11))
+pub(crate) fn drill_for(exercise: ExerciseId) -> Option<Scope> {
+    (exercise.lab == 11).then_some(Scope::Lab(11))
 }
 
 /// The name and version of the `redis-server` in PATH, if it can take part.

@@ -3,7 +3,8 @@
 use std::path::Path;
 
 use colored::Colorize;
-use repository::exercises::{self, Exercise};
+use repository::exercise_id;
+use repository::exercises::Exercise;
 
 use crate::node_failure::{Cause, NodeFailure};
 use crate::promises::{self, Target};
@@ -47,12 +48,12 @@ fn verdict(records: &[Record], targets: &[Target], failing: &[&Exercise], logs: 
 
 /// A sentence about the exercises that fail their tests, if there are any.
 fn failing_tests(conjunction: &str, failing: &[&Exercise]) -> String {
-    let ids = Vec::from_iter(failing.iter().map(|exercise| exercise.id.as_str()));
+    let ids = Vec::from_iter(failing.iter().map(|exercise| exercise.id));
     match ids[..] {
         [] => String::new(),
         [id] => format!(" {conjunction} {id} still fails its test: cargo workbook score {id}"),
         _ => {
-            let (count, ids) = (ids.len(), ids.join(" "));
+            let (count, ids) = (ids.len(), exercise_id::join(&ids, " "));
             format!(" {conjunction} {count} exercises still fail their tests: cargo workbook score {ids}")
         }
     }
@@ -97,10 +98,9 @@ pub(crate) fn no_verdict(step: &str, error: &str) -> String {
 /// After a failed stage, lists the exercises that fail their tests as likely causes. Those that ran in its
 /// nodes come first, and among them those of the highest lab.
 fn suspects(failing: &[&Exercise], record: &Record) -> String {
-    let mut failing = Vec::from_iter(
-        failing.iter().rev().filter(|exercise| record.shape.runs(exercises::number(&exercise.id).0)),
-    );
-    failing.sort_by_key(|exercise| !record.has_run(&exercise.id));
+    let mut failing =
+        Vec::from_iter(failing.iter().rev().filter(|exercise| record.shape.runs(exercise.id.lab)));
+    failing.sort_by_key(|exercise| !record.has_run(exercise.id));
     let Some(first) = failing.first() else {
         let advice = if record.node_failure().is_some_and(|failure| failure.cause != Cause::Hang) {
             "Your exercises pass their tests, so the tests miss this case. The logs show your code's decisions."
@@ -115,14 +115,16 @@ fn suspects(failing: &[&Exercise], record: &Record) -> String {
 
     let mut text = String::new();
     for Exercise { id, display_title, .. } in &failing {
-        let ran = if record.has_run(id) { ", and it ran in these nodes" } else { "" };
-        text += &format!("\n  Exercise {} ({display_title}) fails its test{ran}.\n", id.bold());
+        let ran = if record.has_run(*id) { ", and it ran in these nodes" } else { "" };
+        text += &format!("\n  Exercise {} ({display_title}) fails its test{ran}.\n", id.to_string().bold());
     }
     text + &format!("\n  See why: cargo workbook score {}", first.id)
 }
 
 #[cfg(test)]
 mod tests {
+    use repository::exercise_id::ExerciseId;
+
     use super::*;
     use crate::health::Problem;
 
@@ -147,7 +149,7 @@ mod tests {
         let losses = terminal::plain(&losses(&[Record::example(&[2, 3])]));
         let expected = losses + "\n  Recovered. 8 writes acknowledged, 2 lost in failovers.";
         assert_eq!(text(Record::example(&[2, 3]), &[]), expected);
-        let exercise = Exercise { id: "5.3".into(), ..Exercise::default() };
+        let exercise = Exercise { id: ExerciseId::of("5.3"), ..Exercise::default() };
         assert_eq!(
             text(Record::example(&[2, 3]), &[&exercise]),
             format!("{expected} But 5.3 still fails its test: cargo workbook score 5.3")

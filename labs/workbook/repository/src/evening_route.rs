@@ -4,15 +4,16 @@
 use anyhow::Result;
 use formats::report::State;
 
-use crate::exercises;
+use crate::exercise_id::ExerciseId;
 use crate::progress::{LastScore, Progress};
 use crate::repo::{Lab, Repo};
 
 /// The exercises in the order of `book/src/evening.md`. A test compares them with that page.
-pub const ROUTE: [&str; 5] = ["2.3", "4.7", "5.1", "5.2", "6.5"];
+pub const ROUTE: [ExerciseId; 5] =
+    [ExerciseId::new(2, 3), ExerciseId::new(4, 7), ExerciseId::new(5, 1), TO_BREAK, ExerciseId::new(6, 5)];
 
 /// The exercise that step 7 breaks on purpose.
-pub const TO_BREAK: &str = "5.2";
+pub const TO_BREAK: ExerciseId = ExerciseId::new(5, 2);
 
 /// The IDs of steps 6 and 7 in `progress.toml`. They are stored like exercises, because earlier releases keep
 /// an unknown exercise, but treat an unknown key as damage.
@@ -23,18 +24,18 @@ pub const EXPERIMENT: &str = "evening-experiment";
 /// Records a passed `drill all`. It is step 6 only if it ran with all of the route's answers.
 pub fn record_capstone(repo: &Repo) -> Result<()> {
     let progress = Progress::load(repo)?;
-    let has_all_answers = ROUTE.iter().all(|id| progress.passed(id));
+    let has_all_answers = ROUTE.into_iter().all(|id| progress.passed(id));
     if has_all_answers { record(repo, CAPSTONE) } else { Ok(()) }
 }
 
 /// Records an `undo`, with which step 7 ends.
-pub fn record_undo(repo: &Repo, id: &str) -> Result<()> {
-    let ends_step_7 = id == TO_BREAK && Progress::load(repo)?.passed(CAPSTONE);
+pub fn record_undo(repo: &Repo, id: ExerciseId) -> Result<()> {
+    let ends_step_7 = id == TO_BREAK && Progress::load(repo)?.has_passed_step(CAPSTONE);
     if ends_step_7 { record(repo, EXPERIMENT) } else { Ok(()) }
 }
 
 fn record(repo: &Repo, step: &str) -> Result<()> {
-    Progress::edit(repo, |progress| progress.exercise(step).state = LastScore::Was(State::Passed)).map(drop)
+    Progress::edit(repo, |progress| progress.entry(step).state = LastScore::Was(State::Passed)).map(drop)
 }
 
 /// The labs that the route visits.
@@ -43,18 +44,18 @@ pub fn labs(repo: &Repo) -> impl Iterator<Item = &Lab> {
 }
 
 /// The route's exercises in one lab, which the page scores together.
-pub fn ids_in(lab: &Lab) -> Vec<&'static str> {
-    ROUTE.into_iter().filter(|id| exercises::number(id).0 == lab.id).collect()
+pub fn ids_in(lab: &Lab) -> Vec<ExerciseId> {
+    ROUTE.into_iter().filter(|id| id.lab == lab.id).collect()
 }
 
-pub fn is_on_route(id: &str) -> bool {
+pub fn is_on_route(id: ExerciseId) -> bool {
     ROUTE.contains(&id)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::repo;
+    use crate::{exercise_id, repo};
 
     #[test]
     fn the_route_has_the_exercises_that_the_page_scores() {
@@ -67,7 +68,8 @@ mod tests {
                 on_page.push(command);
             }
         }
-        let command = |lab: &Lab| format!("cargo test -p {} -- {}", lab.package(), ids_in(lab).join(" "));
+        let command =
+            |lab: &Lab| format!("cargo test -p {} -- {}", lab.package(), exercise_id::join(ids_in(lab), " "));
         assert_eq!(on_page, Vec::from_iter(labs(&repo).map(command)), "change ROUTE together with the page");
         for text in ["graduation.md#capstone", "\n7. **Break it", "`votes_needed`", "undo 5.2", "task 5.9"] {
             assert!(page.contains(text), "`offer_last_steps` relies on {text:?}");
@@ -79,10 +81,10 @@ mod tests {
         let (_folder, repo) = crate::fixture::small_workbook();
         for id in ROUTE {
             record_capstone(&repo).unwrap();
-            assert!(!Progress::load(&repo).unwrap().passed(CAPSTONE), "without {id}");
-            record(&repo, id).unwrap();
+            assert!(!Progress::load(&repo).unwrap().has_passed_step(CAPSTONE), "without {id}");
+            record(&repo, &id.to_string()).unwrap();
         }
         record_capstone(&repo).unwrap();
-        assert!(Progress::load(&repo).unwrap().passed(CAPSTONE));
+        assert!(Progress::load(&repo).unwrap().has_passed_step(CAPSTONE));
     }
 }

@@ -1,11 +1,15 @@
 //! Looks up the exercises of a lab. [`lessons::exercises`] defines and loads them.
 
 use anyhow::{Context, Result};
-pub use lessons::exercises::{Exercise, number};
+use lessons::exercises::Declaration;
 use lessons::section::Section;
 
+use crate::exercise_id::{self, ExerciseId};
 use crate::lab_name::LabName;
 use crate::repo::{self, Lab, Repo};
+
+/// An exercise or a design task.
+pub type Exercise = Declaration<ExerciseId>;
 
 /// The exercises of a lab in order, without its design task.
 pub fn load(repo: &Repo, lab: &Lab) -> Result<Vec<Exercise>> {
@@ -20,24 +24,25 @@ pub fn task(repo: &Repo, lab: &Lab) -> Result<Option<Exercise>> {
 
 /// The exercises of a lab and its design task.
 pub fn load_all(repo: &Repo, lab: &Lab) -> Result<Vec<Exercise>> {
-    Ok(lessons::exercises::load(&repo.path(&lab.solution))?)
+    Ok(lessons::exercises::load_as(&repo.path(&lab.solution))?)
 }
 
 /// Finds an exercise by its ID. The error lists the lab's exercises.
-pub fn find(repo: &Repo, id: &str) -> Result<(Lab, Exercise)> {
-    let lab = repo.lab(number(id).0)?;
+pub fn find(repo: &Repo, name: impl Into<LabName>) -> Result<(Lab, Exercise)> {
+    let name: LabName = name.into();
+    let lab = repo.lab(name.lab)?;
     let all = load_all(repo, lab)?;
-    let known = all.iter().map(|exercise| exercise.id.as_str()).collect::<Vec<_>>().join(", ");
-    let found = all.iter().find(|exercise| exercise.id == id).cloned();
-    let found = found.with_context(|| match id.contains('.') {
-        true => format!("lab {} has no exercise {id}. It has: {known}", lab.id),
-        false => format!("{id} is a whole lab; name an exercise of it: {known}"),
+    let known = exercise_id::join(all.iter().map(|exercise| exercise.id), ", ");
+    let found = all.iter().find(|exercise| Some(exercise.id) == name.id()).cloned();
+    let found = found.with_context(|| match name.id() {
+        Some(id) => format!("lab {} has no exercise {id}. It has: {known}", lab.id),
+        None => format!("{name} is a whole lab; name an exercise of it: {known}"),
     })?;
     Ok((lab.clone(), found))
 }
 
 /// The title to show for an exercise in a JSON report, which only has the frozen `title`.
-pub fn display_title(repo: &Repo, id: &str, title: &str) -> String {
+pub fn display_title(repo: &Repo, id: ExerciseId, title: &str) -> String {
     find(repo, id).map_or_else(|_| title.to_string(), |(_, exercise)| exercise.display_title)
 }
 
@@ -59,8 +64,8 @@ pub fn section(repo: &Repo, address: &str) -> Option<Section> {
 
 /// Fails if the lab or exercise does not exist.
 pub fn require(repo: &Repo, name: LabName) -> Result<()> {
-    match name.exercise {
-        Some(_) => find(repo, &name.to_string()).map(drop),
+    match name.id() {
+        Some(id) => find(repo, id).map(drop),
         None => repo.lab(name.lab).map(drop),
     }
 }

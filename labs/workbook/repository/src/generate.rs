@@ -98,7 +98,7 @@ fn starters(repo: &Repo, lab: &Lab, exercises: &[Exercise]) -> Result<Files> {
         let expected = lab.solution.join(&exercise.file);
         let (id, solution) = (&exercise.id, repo::slashes(&lab.solution));
         ensure!(
-            seen.contains(&(id.clone(), expected.clone())),
+            seen.contains(&(id.to_string(), expected.clone())),
             "{solution}/exercises/{id}.toml: no region `// <exercise {id}>` in {}",
             repo::slashes(&expected)
         );
@@ -163,7 +163,7 @@ pub fn unwritten(exercise: &Exercise) -> String {
         return starter.clone();
     }
     let todo = todo(exercise);
-    Program::of(&exercise.id).map(|program| program.starter(&todo)).unwrap_or(todo)
+    Program::of(&exercise.id.to_string()).map(|program| program.starter(&todo)).unwrap_or(todo)
 }
 
 /// The `todo!` that names an exercise.
@@ -219,6 +219,7 @@ fn with_introduction(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::exercise_id::ExerciseId;
     use crate::fixture::{add_spares, small_workbook};
 
     #[test]
@@ -248,7 +249,8 @@ mod tests {
     }
 }
 ";
-        let exercises = [Exercise { id: "0.1".into(), title: "Say \"twice\"".into(), ..Exercise::default() }];
+        let exercises =
+            [Exercise { id: ExerciseId::of("0.1"), title: "Say \"twice\"".into(), ..Exercise::default() }];
         let text =
             starter(&Lab::default(), Path::new("solutions/wire/src/lib.rs"), solution, &exercises).unwrap();
         let expected = "\

@@ -6,11 +6,31 @@ use std::str::FromStr;
 
 use anyhow::{Context, Result};
 
+use crate::exercise_id::ExerciseId;
+
 /// A lab, or one of its exercises.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LabName {
     pub lab: u32,
     pub exercise: Option<u32>,
+}
+
+impl LabName {
+    /// The name of a whole lab.
+    pub fn of_lab(lab: u32) -> LabName {
+        LabName { lab, exercise: None }
+    }
+
+    /// The exercise that is named, unless this is a whole lab.
+    pub fn id(self) -> Option<ExerciseId> {
+        Some(ExerciseId::new(self.lab, self.exercise?))
+    }
+}
+
+impl From<ExerciseId> for LabName {
+    fn from(id: ExerciseId) -> LabName {
+        LabName { lab: id.lab, exercise: Some(id.number) }
+    }
 }
 
 impl fmt::Display for LabName {

@@ -5,6 +5,7 @@
 pub mod backup;
 pub mod cargo;
 pub mod evening_route;
+pub mod exercise_id;
 pub mod exercises;
 #[cfg(any(test, feature = "fixture"))]
 pub mod fixture;

@@ -26,9 +26,8 @@ pub fn failing(repo: &Repo, lab: Option<u32>) -> Result<Option<Exercise>> {
         Some(lab) => repo.lab(lab)?,
         None => &repo.labs[current(repo, &progress).unwrap_or(0)],
     };
-    let selection = history::read(repo, lab).selection;
-    let failing =
-        exercises::load_all(repo, lab)?.into_iter().filter(|exercise| progress.failed(&exercise.id));
+    let selection = history::selection(repo, lab);
+    let failing = exercises::load_all(repo, lab)?.into_iter().filter(|exercise| progress.failed(exercise.id));
     Ok(failing.min_by_key(|exercise| !selection.contains(&exercise.id)))
 }
 
@@ -36,7 +35,7 @@ pub fn failing(repo: &Repo, lab: Option<u32>) -> Result<Option<Exercise>> {
 pub fn default_lab(repo: &Repo) -> Result<Lab> {
     let progress = Progress::load(repo)?;
     if let Some(lab) = current(repo, &progress).map(|index| &repo.labs[index]) {
-        let is_open = |one: &Exercise| (one.core || one.world.is_some()) && !progress.done(&one.id);
+        let is_open = |one: &Exercise| (one.core || one.world.is_some()) && !progress.done(one.id);
         if exercises::load_all(repo, lab)?.iter().any(is_open) {
             return Ok(lab.clone());
         }
@@ -59,7 +58,7 @@ pub fn next_from(repo: &Repo, progress: &Progress, here: Option<usize>) -> Resul
     let passes: [(bool, Filter); 5] = [
         (false, |exercise| exercise.core),
         (false, |exercise| exercise.world.is_some()),
-        (true, |exercise| exercise.core && Program::of(&exercise.id).is_none()),
+        (true, |exercise| exercise.core && Program::of(&exercise.id.to_string()).is_none()),
         (true, |exercise| !exercise.core),
         (true, |_| true),
     ];
@@ -68,7 +67,7 @@ pub fn next_from(repo: &Repo, progress: &Progress, here: Option<usize>) -> Resul
             if lab.detour && !with_detours && here != Some(index) {
                 continue;
             }
-            let is_next = |exercise: &Exercise| is_wanted(exercise) && !progress.done(&exercise.id);
+            let is_next = |exercise: &Exercise| is_wanted(exercise) && !progress.done(exercise.id);
             let open = exercises::load_all(repo, lab)?.into_iter().filter(is_next);
             if let Some(exercise) = open.min_by_key(|exercise| lab.priority(exercise)) {
                 return Ok(Some((lab.clone(), exercise)));
@@ -83,6 +82,7 @@ mod tests {
     use formats::report::State;
 
     use super::*;
+    use crate::exercise_id::ExerciseId;
     use crate::progress;
 
     /// The next exercise for a learner in lab `here`, who has passed the core of these labs.
@@ -91,18 +91,18 @@ mod tests {
         let mut progress = Progress::default();
         let all = finished.into_iter().flat_map(|lab| exercises::load(&repo, &repo.labs[lab]).unwrap());
         all.filter(|exercise| exercise.core)
-            .for_each(|core| progress.exercise(&core.id).state = progress::LastScore::Was(State::Passed));
+            .for_each(|core| progress.exercise(core.id).state = progress::LastScore::Was(State::Passed));
         next_from(&repo, &progress, here).unwrap().unwrap().1
     }
 
     #[test]
     fn core_exercises_are_suggested_before_optional_ones() {
-        let lab = |exercise: Exercise| exercises::number(&exercise.id).0;
+        let lab = |exercise: Exercise| exercise.id.lab;
         assert_eq!(lab(after(None, [])), 1, "lab 0 is a detour");
         assert_eq!(lab(after(Some(0), [])), 0, "for those who take it");
         assert_eq!(lab(after(Some(1), [1])), 2);
         assert!(after(Some(11), 1..=11).world.is_some());
-        assert_eq!(after(Some(12), []).id, "12.1");
+        assert_eq!(after(Some(12), []).id, ExerciseId::new(12, 1));
     }
 
     #[test]
@@ -110,7 +110,7 @@ mod tests {
         let mut repo = Repo::find().unwrap();
         repo.labs.retain(|lab| lab.id == 10);
         let mut progress = Progress::default();
-        for expected in ["10.1", "10.2", "10.3", "10.9", "10.4"] {
+        for expected in ["10.1", "10.2", "10.3", "10.9", "10.4"].map(ExerciseId::of) {
             assert_eq!(next_from(&repo, &progress, None).unwrap().unwrap().1.id, expected);
             progress.exercise(expected).state = progress::LastScore::Was(State::Passed);
         }

@@ -15,6 +15,7 @@ use terminal::say;
 
 use self::suite_output::output_with_progress;
 use crate::cargo::cargo;
+use crate::exercise_id::{self, ExerciseId};
 use crate::exercises;
 use crate::lab_name::LabName;
 use crate::next::current;
@@ -31,11 +32,11 @@ pub fn score_unscored(repo: &Repo, name: Option<LabName>) -> Result<()> {
         None => &repo.labs[current(repo, &progress).unwrap_or(0)],
     };
     let mut ids = progress.unscored(repo, lab)?;
-    ids.retain(|id| name.is_none_or(|name| name.exercise.is_none() || name.to_string() == *id));
+    ids.retain(|id| name.is_none_or(|name| name.id().is_none_or(|named| named == *id)));
     if ids.is_empty() {
         return Ok(());
     }
-    say!("\n  No score is stored for your code of {}. Scoring it now …", ids.join(", "));
+    say!("\n  No score is stored for your code of {}. Scoring it now …", exercise_id::join(&ids, ", "));
     let digests = history::digests(repo, lab)?;
     // If the lab does not compile, the compiler's messages say so, and the exercises do not pass.
     let report = run_suite(repo, &lab.package(), &ids, false)?;
@@ -44,14 +45,16 @@ pub fn score_unscored(repo: &Repo, name: Option<LabName>) -> Result<()> {
 
 /// Those of these exercises whose current code fails. Scores the ones that have no score for that code, and
 /// returns `None` if that gives no score.
-pub fn failing_now(repo: &Repo, lab: &Lab, mut ids: Vec<String>) -> Result<Option<Vec<String>>> {
+pub fn failing_now(repo: &Repo, lab: &Lab, mut ids: Vec<ExerciseId>) -> Result<Option<Vec<ExerciseId>>> {
     if ids.is_empty() {
         return Ok(Some(ids));
     }
     let (digests, mut progress) = (history::digests(repo, lab)?, Progress::load(repo)?);
-    let is_scored = |id: &String| history::read(repo, lab).digests.get(id) == digests.get(id);
-    let has_result = |id: &String| progress.passed(id) || progress.failed(id);
-    let outdated = Vec::from_iter(ids.iter().filter(|id| !(is_scored(id) && has_result(id))).cloned());
+    let is_scored = |id: ExerciseId| {
+        history::read(repo, lab).digests.get(&id.to_string()) == digests.get(&id.to_string())
+    };
+    let has_result = |id| progress.passed(id) || progress.failed(id);
+    let outdated = Vec::from_iter(ids.iter().copied().filter(|&id| !(is_scored(id) && has_result(id))));
 
     if !outdated.is_empty() {
         say!("  Running the tests of lab {} …", lab.id);
@@ -60,14 +63,14 @@ pub fn failing_now(repo: &Repo, lab: &Lab, mut ids: Vec<String>) -> Result<Optio
         remember(repo, lab, &report, &digests, None)?;
         progress = Progress::load(repo)?;
     }
-    ids.retain(|id| is_scored(id) && progress.failed(id));
+    ids.retain(|&id| is_scored(id) && progress.failed(id));
     Ok(Some(ids))
 }
 
 /// The named exercises of one lab. An empty list means the whole lab.
-pub fn named_exercises(names: &[LabName], lab: u32) -> Vec<String> {
+pub fn named_exercises(names: &[LabName], lab: u32) -> Vec<ExerciseId> {
     let own = names.iter().filter(|name| name.lab == lab);
-    own.map(|name| name.exercise.map(|_| name.to_string())).collect::<Option<_>>().unwrap_or_default()
+    own.map(|name| name.id()).collect::<Option<_>>().unwrap_or_default()
 }
 
 /// Scores a lab or its named exercises, and saves the result. If the lab gives no score, the report has an
@@ -116,7 +119,7 @@ fn remember(
     lab: &Lab,
     report: &Report,
     digests: &Digests,
-    selection: Option<&[String]>,
+    selection: Option<&[ExerciseId]>,
 ) -> Result<()> {
     let change = |progress: &mut Progress| {
         progress.absorb(report);
@@ -126,7 +129,7 @@ fn remember(
         // Also update the stored `cargo test` result, which the harness reads to see whether the core passes.
         let _ = history::edit(repo, lab, |history| {
             if let Some(selection) = selection {
-                history.selection = selection.to_vec();
+                history.selection = selection.iter().map(ExerciseId::to_string).collect();
             }
             history.add(&repo.path(HISTORY), report, digests)
         });
@@ -146,7 +149,7 @@ pub struct Output {
 
 /// Builds and runs a package's suite, or only some exercises. Returns `None` if there is no score, usually
 /// because of a compile error.
-pub fn run_suite(repo: &Repo, package: &str, only: &[String], show: bool) -> Result<Option<Report>> {
+pub fn run_suite(repo: &Repo, package: &str, only: &[ExerciseId], show: bool) -> Result<Option<Report>> {
     let command = if show { suite_for_reader(repo, package) } else { suite(repo, package) };
     let Output { report, compiler, screen } = capture(repo, package, command, only)?;
     if show || report.is_none() {
@@ -192,9 +195,9 @@ pub fn compiler_messages(stderr: &[u8]) -> String {
     String::from_utf8_lossy(stderr).split_inclusive('\n').map(convert).collect()
 }
 
-fn capture(repo: &Repo, package: &str, mut suite: Command, only: &[String]) -> Result<Output> {
+fn capture(repo: &Repo, package: &str, mut suite: Command, arguments: &[impl ToString]) -> Result<Output> {
     let path = temporary_file()?;
-    suite.env("SCORE_JSON", &path).arg("--").args(only);
+    suite.env("SCORE_JSON", &path).arg("--").args(arguments.iter().map(ToString::to_string));
     let output = fresh_output(repo, package, &mut suite)?;
     let report = Report::read(&path);
     // Drop cargo's "test failed" line: the score screen already shows that.
@@ -259,7 +262,7 @@ mod tests {
     #[test]
     fn selecting_a_whole_lab_overrides_a_selection_of_its_exercises() {
         let names = ["5.1", "2.3", "5.4", "2"].map(|name| name.parse().unwrap());
-        assert_eq!(named_exercises(&names, 5), ["5.1", "5.4"]);
+        assert_eq!(named_exercises(&names, 5), ["5.1", "5.4"].map(ExerciseId::of));
         assert!(named_exercises(&names, 2).is_empty());
     }
 }

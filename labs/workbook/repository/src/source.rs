@@ -20,7 +20,7 @@ pub fn read(path: &Path) -> Result<String> {
 
 /// The learner's file that has an exercise's regions, relative to the repository root.
 pub fn file_of(repo: &Repo, lab: &Lab, exercise: &Exercise) -> PathBuf {
-    lab.lab.join(exercise_file(&repo.path(&lab.lab), exercise.file.as_ref(), &exercise.id))
+    lab.lab.join(exercise_file(&repo.path(&lab.lab), exercise.file.as_ref(), &exercise.id.to_string()))
 }
 
 /// Whether the file has this text, ignoring line endings. The encoding must be UTF-8, as the compiler

@@ -118,6 +118,7 @@ fn remove_patches(repo: &Repo, lab: &Lab) -> Result<()> {
 
 #[cfg(test)]
 mod tests {
+    use repository::exercise_id::ExerciseId;
     use repository::fixture::small_workbook;
 
     use super::*;
@@ -159,7 +160,7 @@ mod tests {
         let repo = Repo::open(&repo.root).unwrap();
         repair_handout(&repo).unwrap();
         assert!(repo::read(&repo.path(starter)).unwrap().contains("async fn main()"));
-        let mistakes = exercises::find(&repo, "12.1").unwrap().1.mistakes;
+        let mistakes = exercises::find(&repo, ExerciseId::new(12, 1)).unwrap().1.mistakes;
         assert!(matches!(&mistakes[..], [only] if only.name == "n" && only.body.is_none()));
     }
 

@@ -24,7 +24,7 @@ pub(crate) fn check(
     minutes: &toml::Table,
     problems: &mut Problems,
 ) {
-    if !minutes.contains_key(&exercise.id) {
+    if !minutes.contains_key(&exercise.id.to_string()) {
         problems.push(format!("{TIMES}: exercise {} has no minutes", exercise.id));
     }
     if exercise.world.is_some() {
@@ -59,6 +59,7 @@ fn mismatch(text: &str, exercise: &Exercise, priority: Priority) -> Option<Strin
 
 #[cfg(test)]
 mod tests {
+    use repository::exercise_id::ExerciseId;
     use repository::exercises::section;
 
     use super::*;
@@ -77,7 +78,7 @@ mod tests {
 
     #[test]
     fn an_exercise_in_the_book_must_match_its_declaration() {
-        let (id, display_title) = ("2.1".into(), "What is kept".into());
+        let (id, display_title) = (ExerciseId::new(2, 1), "What is kept".into());
         let exercise = Exercise { id, display_title, points: 14, core: true, ..Exercise::default() };
         let right = "\n> **Exercise 2.1 · What is kept** (core, 14 points) — `append`\n";
         assert_eq!(mismatch(right, &exercise, Priority::Core), None);
@@ -92,7 +93,7 @@ mod tests {
 
     #[test]
     fn only_an_extra_may_be_a_table_row() {
-        let (id, display_title) = ("2.2".into(), "Reading".into());
+        let (id, display_title) = (ExerciseId::new(2, 2), "Reading".into());
         let extra = Exercise { id, display_title, points: 12, core: false, ..Exercise::default() };
         let row = "| **2.2 · Reading** (12 points) | `read` | [Reading](#reading) |";
         assert_eq!(mismatch(row, &extra, Priority::Extra), None);
@@ -103,8 +104,12 @@ mod tests {
 
     #[test]
     fn exactly_the_recommended_extra_is_marked() {
-        let extra =
-            Exercise { id: "2.8".into(), display_title: "Gate".into(), points: 9, ..Exercise::default() };
+        let extra = Exercise {
+            id: ExerciseId::of("2.8"),
+            display_title: "Gate".into(),
+            points: 9,
+            ..Exercise::default()
+        };
         for plain in ["| **2.8 · Gate** (9 points)", "> **Exercise 2.8 · Gate** (extra, 9 points)"] {
             let marked = plain.replace("points", "points, recommended");
             assert_eq!(mismatch(&marked, &extra, Priority::Recommended), None);

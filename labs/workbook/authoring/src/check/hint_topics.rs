@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use anyhow::Result;
 use lessons::hints::{self, Topic};
 use regions::region;
+use repository::exercise_id::ExerciseId;
 use repository::exercises::{self, Exercise};
 use repository::repo::{self, Lab, Repo};
 use repository::source;
@@ -15,24 +16,24 @@ use super::Problems;
 pub(crate) fn check(repo: &Repo, lab: &Lab, problems: &mut Problems) -> Result<()> {
     let topics = hints::load(&repo.path(&lab.solution))?;
     let exercises = exercises::load_all(repo, lab)?;
-    let mut report = |id: &str, what: String| {
+    let mut report = |id: ExerciseId, what: String| {
         problems.push(format!("{}/hints.toml, {id}: {what}", repo::slashes(&lab.solution)));
     };
     for topic in topics.iter().filter(|topic| exercises.iter().all(|exercise| exercise.id != topic.exercise))
     {
-        report(&topic.exercise, "there is no such exercise".into());
+        report(ExerciseId::of(&topic.exercise), "there is no such exercise".into());
     }
     for exercise in &exercises {
         let own: Vec<&Topic> = topics.iter().filter(|topic| topic.exercise == exercise.id).collect();
         if exercise.world.is_some() {
-            design_faults(&own).into_iter().for_each(|what| report(&exercise.id, what));
+            design_faults(&own).into_iter().for_each(|what| report(exercise.id, what));
         } else {
             let path = lab.lab.join(&exercise.file);
             let regions = region::parse(&path, &source::read(&repo.path(&path))?)?;
             let labels = regions.into_iter().filter(|region| region.id == exercise.id);
             let labels: Vec<String> = labels.filter_map(|region| region.label).collect();
             if exercise.core || labels.len() > 1 || !own.is_empty() {
-                faults(exercise, &labels, &own).into_iter().for_each(|what| report(&exercise.id, what));
+                faults(exercise, &labels, &own).into_iter().for_each(|what| report(exercise.id, what));
             }
         }
     }

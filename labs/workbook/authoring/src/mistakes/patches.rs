@@ -14,6 +14,7 @@ use anyhow::{Context, Result, ensure};
 use formats::report::Report;
 use lessons::patches::{self, Patch};
 use lessons::programs::{self, COMMANDS, Program};
+use repository::exercise_id::ExerciseId;
 use repository::generate::catalog;
 use repository::lab_copies::Purpose;
 use repository::repo::{self, Lab, Repo};
@@ -41,7 +42,7 @@ pub(crate) fn mistakes(repo: &Repo, lab: &Lab, record: bool, sample: bool) -> Re
         for (Patch { name, .. }, outcome) in
             patches.iter().zip(build.score_all(program, &reference, &patches))
         {
-            let expected = catalog::failure(&recorded, id, name).fingerprint;
+            let expected = catalog::failure(&recorded, ExerciseId::of(id), name).fingerprint;
             let outcome = outcome.and_then(|fingerprint| {
                 ensure!(
                     record || fingerprint == expected,
@@ -54,9 +55,12 @@ pub(crate) fn mistakes(repo: &Repo, lab: &Lab, record: bool, sample: bool) -> Re
                 Ok(fingerprint) if fingerprint.is_empty() => println!("  ✓ {id}/{name}"),
                 Ok(fingerprint) => {
                     // Seen from outside, two mistakes may behave alike. The verdict then names neither.
-                    let same = mistakes::same_fingerprint(&found, id, &fingerprint);
+                    let same = mistakes::same_fingerprint(&found, ExerciseId::of(id), &fingerprint);
                     println!("  ✓ {id}/{name}{}", same.map_or(String::new(), |same| format!(" ({same})")));
-                    found.insert((id.to_string(), name.clone()), catalog::Failure { fingerprint, run: None });
+                    found.insert(
+                        (ExerciseId::of(id), name.clone()),
+                        catalog::Failure { fingerprint, run: None },
+                    );
                 }
                 Err(error) => println!("  ✗ {id}/{name}: {error:#}"),
             }
@@ -153,7 +157,7 @@ impl Build {
     fn score(&self, program: Program, patch: &Patch, folder: &Path) -> Result<String> {
         let screen = folder.join("screen.txt");
         let report = self.report(program, folder, &screen, &[])?;
-        let fingerprint = mistakes::caught(&report, program.id)?;
+        let fingerprint = mistakes::caught(&report, ExerciseId::of(program.id))?;
         let stage = &patch.stage;
         ensure!(
             fingerprint.starts_with(&format!("stage {stage} |")),

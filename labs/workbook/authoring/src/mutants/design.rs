@@ -2,6 +2,7 @@
 
 use anyhow::Result;
 use regions::copy::{self, Source};
+use repository::exercise_id::ExerciseId;
 use repository::exercises::Exercise;
 use repository::lab_copies::Purpose;
 
@@ -16,18 +17,18 @@ const TIMEOUT_MS: &str = "10000";
 /// to shrink.
 const FIRST_STORMS: u64 = 2;
 
-pub(super) struct Storms<'a> {
+pub(super) struct Storms {
     runner: Runner,
-    id: &'a str,
+    id: ExerciseId,
 }
 
 /// Builds the lab's suite with the mutants of `design` that compile.
-pub(super) fn build<'a>(
+pub(super) fn build(
     session: &Session<'_>,
-    task: &'a Exercise,
+    task: &Exercise,
     design: Source,
     mutants: &mut Vec<Mutant<'_>>,
-) -> Result<Storms<'a>> {
+) -> Result<Storms> {
     let Session { repo, lab, .. } = *session;
     let mut sources = copy::reference(&repo.path(&lab.solution))?;
     sources.retain(|source| source.file != design.file);
@@ -35,10 +36,10 @@ pub(super) fn build<'a>(
     let runner = super::build(mutants, |bodies| {
         suite_runner::build(repo, lab, Purpose::Mutants, &sources, bodies, Some(task), TIMEOUT_MS)
     })?;
-    Ok(Storms { runner, id: &task.id })
+    Ok(Storms { runner, id: task.id })
 }
 
-impl Suite for Storms<'_> {
+impl Suite for Storms {
     fn jobs_per_core(&self) -> usize {
         1
     }

@@ -45,7 +45,7 @@ pub(super) fn test(session: &Session<'_>, exercise: &Exercise) -> Result<bool> {
     }
     let id = &exercise.id;
     println!("  {id}: compiling {} mutants", mutants.len());
-    let suite: &dyn Suite = match Program::of(id) {
+    let suite: &dyn Suite = match Program::of(&id.to_string()) {
         Some(program) => &program::build(session, program, marked, &mut mutants)?,
         None => &design::build(session, exercise, marked, &mut mutants)?,
     };

@@ -56,7 +56,7 @@ pub struct Options {
 
 impl Options {
     fn wants(&self, exercise: &Exercise) -> bool {
-        let named = self.name.filter(|name| name.exercise.is_some());
+        let named = self.name.filter(|name| name.id().is_some());
         (exercise.core || !self.core) && named.is_none_or(|name| name.to_string() == exercise.id)
     }
 
@@ -117,7 +117,7 @@ pub(crate) fn mutants(repo: &Repo, lab: &Lab, options: &Options) -> Result<bool>
 
 /// Whether the exercise is a design or a program.
 fn is_whole(exercise: &Exercise) -> bool {
-    exercise.world.is_some() || Program::of(&exercise.id).is_some()
+    exercise.world.is_some() || Program::of(&exercise.id.to_string()).is_some()
 }
 
 impl Session<'_> {

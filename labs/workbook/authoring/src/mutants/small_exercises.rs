@@ -8,6 +8,7 @@ use anyhow::{Result, ensure};
 use formats::report::Score;
 use lessons::hints::{self, Topic};
 use regions::copy;
+use repository::exercise_id::ExerciseId;
 use repository::exercises::Exercise;
 use repository::lab_copies::Purpose;
 use repository::repo;
@@ -53,13 +54,13 @@ fn run(
     session: &Session<'_>,
     runner: &suite_runner::Runner,
     mutants: &[Mutant<'_>],
-    lists: &mut BTreeMap<&String, Survivors>,
+    lists: &mut BTreeMap<&ExerciseId, Survivors>,
 ) -> Result<bool> {
     let topics = hints::load(&session.repo.path(&session.lab.solution))?;
     let (mut detected, mut named, mut with_topic, mut fitting) = (0, 0, 0, 0);
     let (mut good, mut log) = (true, String::new());
     for mutant @ Mutant { name, exercise, .. } in mutants {
-        let (report, screen) = runner.screen(&mutant.choice.name, &exercise.id)?;
+        let (report, screen) = runner.screen(&mutant.choice.name, exercise.id)?;
         let failure = report.open().next();
         lists.get_mut(&exercise.id).expect("each exercise has a list").record(name, failure.is_none())?;
         let Some(score) = failure else { continue };

@@ -51,7 +51,7 @@ impl Survivors {
         );
         let mut expected = names(entries);
         for other in exercises::load_all(repo, lab)?.iter().filter(|other| other.id != exercise.id) {
-            expected.retain(|name| name.split([' ', ':']).next() != Some(&other.id));
+            expected.retain(|name| name.split([' ', ':']).next() != Some(&other.id.to_string()));
         }
         let unlisted_file = Purpose::Mutants.folder(repo, lab).join(own_file);
         Ok(Survivors {

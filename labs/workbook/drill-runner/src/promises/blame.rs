@@ -5,40 +5,40 @@
 //! answers.
 
 use node_control::topology::Shape;
-use repository::exercises::{self, Exercise};
+use repository::exercise_id::{self, ExerciseId};
+use repository::exercises::Exercise;
 
 use super::Trial;
 
 /// The exercises to blame, of which there is at least one. One that passes its test is among them only if
 /// none of the `failing` ones ran in the same nodes.
-pub(super) fn suspects<'a>(trial: &'a Trial, failing: &[&'a str]) -> Vec<&'a str> {
+pub(super) fn suspects(trial: &Trial, failing: &[ExerciseId]) -> Vec<ExerciseId> {
     let failing_that =
-        |matches: &dyn Fn(&str) -> bool| Vec::from_iter(failing.iter().copied().filter(|id| matches(id)));
-    let is_under_test = |id: &str| trial.choices.iter().any(|choice| choice == id);
-    let has_run = |id: &str| trial.calls.contains(&exercises::number(id));
+        |matches: &dyn Fn(&ExerciseId) -> bool| Vec::from_iter(failing.iter().copied().filter(matches));
+    let is_under_test = |id: &ExerciseId| trial.under_test.contains(id);
+    let has_run = |id: &ExerciseId| trial.calls.contains(id);
     // A node that hangs or panics cannot report its calls.
-    let may_have_run = |id: &str| {
-        trial.node_failure().is_some() && Shape::of_chapter(trial.chapter).runs(exercises::number(id).0)
-    };
+    let may_have_run =
+        |id: &ExerciseId| trial.node_failure().is_some() && Shape::of_chapter(trial.chapter).runs(id.lab);
 
     let candidates = [failing_that(&is_under_test), failing_that(&has_run), failing_that(&may_have_run)];
     let likeliest = candidates.into_iter().find(|ids| !ids.is_empty());
-    likeliest.unwrap_or_else(|| trial.choices.iter().map(String::as_str).collect())
+    likeliest.unwrap_or_else(|| trial.under_test.clone())
 }
 
 /// Whether the blame falls on exercises that the experiment was not meant to test.
-pub(super) fn is_elsewhere(trial: &Trial, failing: &[&str]) -> bool {
-    !trial.choices.iter().any(|choice| suspects(trial, failing).contains(&choice.as_str()))
+pub(super) fn is_elsewhere(trial: &Trial, failing: &[ExerciseId]) -> bool {
+    !suspects(trial, failing).iter().any(|id| trial.under_test.contains(id))
 }
 
 /// Names the [`suspects`], and says what their tests show.
-pub(super) fn sentence(trial: &Trial, written: &[&Exercise], failing: &[&str]) -> String {
+pub(super) fn sentence(trial: &Trial, written: &[&Exercise], failing: &[ExerciseId]) -> String {
     let ids = suspects(trial, failing);
     let title = written.iter().find(|exercise| exercise.id == ids[0]).map(|found| &found.display_title);
     let is_failing = failing.contains(&ids[0]);
     let is_decider = !is_elsewhere(trial, failing) && trial.node_failure().is_none();
 
-    let list = ids.join(", ");
+    let list = exercise_id::join(&ids, ", ");
     match (title.filter(|_| ids.len() == 1), is_decider, is_failing) {
         (Some(title), true, _) => format!("Exercise {list} ({title}) decides this."),
         (None, true, _) => format!("These exercises decide this: {list}."),

@@ -4,6 +4,7 @@ use colored::Colorize;
 use node_control::topology::without::plain;
 use node_control::topology::{Plan, Shape};
 use node_control::{logs, shell};
+use repository::exercise_id::ExerciseId;
 use repository::exercises::Exercise;
 use repository::repo::Repo;
 
@@ -11,7 +12,7 @@ use super::run::Finding;
 use super::{Target, Trial, Untested, blame};
 
 /// The exercise whose suggestion is preferred, because its mistake ends in a split brain.
-const BEST_TO_BREAK: &str = "5.2";
+const BEST_TO_BREAK: ExerciseId = ExerciseId::new(5, 2);
 
 /// The height of a timeline, with which the whole report of one broken promise fits a screen.
 const TIMELINE_ROWS: usize = 13;
@@ -59,17 +60,16 @@ fn verdict<'a>(target: &'a Target, all: &[Target]) -> Verdict<'a> {
 
 /// The index of the broken promise whose run the report shows. That is the first one, but a promise whose own
 /// exercise fails its test takes precedence, because its experiment was made for that mistake.
-pub(super) fn featured(targets: &[Target], failing: &[&str]) -> Option<usize> {
+pub(super) fn featured(targets: &[Target], failing: &[ExerciseId]) -> Option<usize> {
     let is_broken = |index: &usize| matches!(verdict(&targets[*index], targets), Verdict::Broken(..));
-    let has_failing_exercise =
-        |index: &usize| targets[*index].promise.exercise.as_deref().is_some_and(|id| failing.contains(&id));
+    let has_failing_exercise = |index: &usize| failing.contains(&targets[*index].exercise());
     (0..targets.len()).filter(is_broken).min_by_key(|index| !has_failing_exercise(index))
 }
 
 /// Another promise that the same code has broken, and without which this trial fails anyway.
 fn spoiler<'a>(trial: &Trial, all: &'a [Target]) -> Option<&'a Target> {
     let spoiled_by = &trial.experiment.recipe.as_ref()?.spoiled_by;
-    let shares_code = |other: &Trial| other.choices.iter().any(|choice| trial.choices.contains(choice));
+    let shares_code = |other: &Trial| other.under_test.iter().any(|id| trial.under_test.contains(id));
     let has_broken = |target: &Target| {
         target.trials.iter().any(|other| matches!(other.finding, Finding::Broken(_)) && shares_code(other))
     };
@@ -78,7 +78,12 @@ fn spoiler<'a>(trial: &Trial, all: &'a [Target]) -> Option<&'a Target> {
 
 /// A line for each promise that was tried, and the story of each broken one. Failures come last, so that they
 /// stay on the screen, and the very last has a timeline. `failing` has the exercises that fail their tests.
-pub(crate) fn render(repo: &Repo, targets: &[Target], written: &[&Exercise], failing: &[&str]) -> String {
+pub(crate) fn render(
+    repo: &Repo,
+    targets: &[Target],
+    written: &[&Exercise],
+    failing: &[ExerciseId],
+) -> String {
     let featured = featured(targets, failing);
     let is_direct =
         |index: usize| !targets[index].trials.iter().any(|trial| blame::is_elsewhere(trial, failing));
@@ -140,12 +145,12 @@ pub(crate) fn render(repo: &Repo, targets: &[Target], written: &[&Exercise], fai
 }
 
 /// Such as "a majority of all (5.2)". After a failure, the exercise is one that is to blame.
-fn name(target: &Target, verdict: &Verdict<'_>, failing: &[&str]) -> String {
-    let own = target.promise.exercise.as_deref().unwrap_or_default();
+fn name(target: &Target, verdict: &Verdict<'_>, failing: &[ExerciseId]) -> String {
+    let own = target.exercise();
     let ids = match verdict {
         Verdict::Broken(trial, _) | Verdict::NodeFailed(trial, _) => blame::suspects(trial, failing),
         // A learner may have written only an exercise that the promise's own one relies on.
-        _ => target.trials.iter().flat_map(|trial| &trial.choices).map(String::as_str).collect(),
+        _ => target.trials.iter().flat_map(|trial| trial.under_test.clone()).collect(),
     };
     let id = ids.first().filter(|_| !ids.contains(&own)).unwrap_or(&own);
     format!("{} ({id})", plain(&target.promise.name))
@@ -169,11 +174,7 @@ fn timeline(repo: &Repo, trial: &Trial, story: &[String]) -> Option<(String, Str
 }
 
 fn has_own_exercise(target: &Target) -> bool {
-    target
-        .trials
-        .iter()
-        .flat_map(|trial| &trial.choices)
-        .any(|id| target.promise.exercise.as_ref() == Some(id))
+    target.trials.iter().any(|trial| trial.under_test.contains(&target.exercise()))
 }
 
 /// Wraps to the terminal's width, because stories are long and rows are scarce.
@@ -213,15 +214,14 @@ fn promises(count: usize) -> String {
 pub(crate) fn suggestion(targets: &[Target], exercises: &[&Exercise]) -> String {
     let kept = targets.iter().filter(|target| matches!(verdict(target, targets), Verdict::Kept(_)));
     let candidates = kept.filter(|target| has_own_exercise(target)).filter_map(|target| {
-        let exercise =
-            exercises.iter().find(|exercise| target.promise.exercise.as_ref() == Some(&exercise.id))?;
+        let exercise = exercises.iter().find(|exercise| exercise.id == target.exercise())?;
         let change = target.trials.iter().find_map(|trial| trial.experiment.suggestion.as_ref())?;
         Some((*exercise, change))
     });
     let best = candidates.min_by_key(|(exercise, _)| (exercise.id != BEST_TO_BREAK, !exercise.core));
     let Some((Exercise { id, .. }, change)) = best else { return String::new() };
 
-    let lab = repository::exercises::number(id).0;
+    let lab = id.lab;
     let steps = [
         item("1.", &format!("Save your answer: cargo workbook checkpoint {id}")),
         item("2.", &format!("In exercise {id}, {change}.")),

@@ -7,6 +7,7 @@ use anyhow::{Context, Result, anyhow};
 use lessons::terminal_experiments::{self, Action, Condition, Step, TerminalExperiment};
 use node_control::client;
 use node_control::wait::{now, wait_until};
+use repository::exercise_id::ExerciseId;
 
 use super::output::{self, RawConnection, pause_until};
 use super::testbed::{Setup, Testbed};
@@ -57,7 +58,7 @@ pub(super) fn run(
     setup: Setup<'_>,
     experiment: &TerminalExperiment,
     shows_damage: bool,
-) -> (Finding, Vec<(u32, u32)>) {
+) -> (Finding, Vec<ExerciseId>) {
     let values = BTreeMap::from([("padding".to_owned(), "1".repeat(PADDING))]);
     let mut run = Run {
         testbed: Testbed::new(setup),

@@ -15,6 +15,7 @@ use node_control::programs::Programs;
 use node_control::status::exercise_calls::{self, Credit};
 use node_control::topology::{Node, Plan};
 use regions::copy::CHOSEN;
+use repository::exercise_id::ExerciseId;
 use repository::repo::Repo;
 
 use crate::client::create_cluster;
@@ -147,7 +148,7 @@ impl<'a> Testbed<'a> {
 
     /// The learner's exercises that have run in the nodes. For a node that no longer answers, its log names
     /// some of them.
-    pub(super) fn calls(&self) -> Vec<(u32, u32)> {
+    pub(super) fn calls(&self) -> Vec<ExerciseId> {
         let nodes = self.running();
         let counted = nodes.iter().flat_map(exercise_calls::calls).map(|(exercise, _)| exercise);
         let credits = exercise_calls::logged(&self.setup.repo, &nodes);

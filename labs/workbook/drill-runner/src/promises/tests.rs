@@ -2,6 +2,7 @@ use std::env;
 use std::sync::Mutex;
 
 use lessons::terminal_experiments::{Step, fill};
+use repository::exercises;
 
 use super::*;
 
@@ -30,7 +31,7 @@ fn each_promise_has_an_experiment_or_a_reason_for_having_none() {
     for chapter in (0..=9).map(|chapter| promises::load(&repo.root, chapter).unwrap()).enumerate() {
         let (number, promises) = (chapter.0 as u32, chapter.1);
         for Promise { id, exercise, .. } in promises {
-            let targets = targets(&repo, &[number], &[exercise.unwrap()]).unwrap();
+            let targets = targets(&repo, &[number], &[ExerciseId::of(&exercise.unwrap())]).unwrap();
             let target = targets.iter().find(|target| target.promise.id == id).unwrap();
             assert_ne!(target.untested, Some(Untested::Unwritten), "{id}");
         }
@@ -73,7 +74,7 @@ fn each_step_is_well_formed() {
 #[test]
 fn an_exercise_puts_the_promises_of_other_chapters_at_risk_too() {
     let repo = Repo::find().unwrap();
-    let targets = targets(&repo, &[2], &["2.3".into()]).unwrap();
+    let targets = targets(&repo, &[2], &[ExerciseId::new(2, 3)]).unwrap();
     let tried =
         targets.iter().filter(|target| target.untested.is_none()).map(|target| target.promise.id.as_str());
     assert_eq!(
@@ -177,7 +178,10 @@ fn each_promise_is_broken_by_its_own_mistake() {
         let exercise = mistakes[0].split('/').next().unwrap().to_owned();
         let mut findings = Vec::new();
         for trial in target.trials.iter().filter(|trial| trial.choices.contains(&exercise)) {
-            let mut own = Trial::new(&repo, trial.chapter, 0, trial.experiment.clone(), mistakes.clone());
+            let replaced =
+                mistakes.iter().map(|name| ExerciseId::of(name.split('/').next().unwrap())).collect();
+            let mut own = Trial::new(&repo, trial.chapter, 0, trial.experiment.clone(), replaced);
+            own.choices.clone_from(&mistakes);
             own.folder.push(&mistakes[0]);
             findings.push(own.attempt(&repo, &programs, true).0);
             let story = match findings.last() {

@@ -20,7 +20,7 @@ use std::{env, fs, iter, thread};
 use anyhow::{Context, Result};
 use processes::Process;
 use repository::repo::Repo;
-use repository::{cargo, evening_route, exercises};
+use repository::{cargo, evening_route};
 use rustix::process::{Pid, Signal, getpid, kill_process_group, nice, test_kill_process_group};
 
 use super::prepare;
@@ -101,7 +101,7 @@ pub fn run(repo: &Repo) -> Result<()> {
 
     // Build in the order of the evening. A lab that does not compile must not hold up the rest, and the
     // learner will see its error at the next score.
-    let mut labs = evening_route::ROUTE.map(|id| exercises::number(id).0).to_vec();
+    let mut labs = evening_route::ROUTE.map(|id| id.lab).to_vec();
     labs.dedup();
     for lab in labs {
         let _ = repo.lab(lab).and_then(|lab| prepare::build_tests(repo, lab));

@@ -20,6 +20,7 @@ use anyhow::{Result, bail};
 use lessons::mistakes;
 use regions::copy::{self, Fallback, Generator, Source};
 use regions::{lab_files, region, scanner, seals};
+use repository::exercise_id::{self, ExerciseId};
 use repository::exercises::{self, Exercise};
 use repository::lab_copies::Purpose;
 use repository::repo::{self, Lab, Repo};
@@ -97,7 +98,8 @@ pub(crate) fn copy(repo: &Repo, lab: &Lab, wanted: &[String], is_switched: bool)
         let (Some(exercise), Some(body)) = (exercise, reference.get(&region.name())) else {
             return Fallback::Own;
         };
-        let is_mine = !is_unwritten(&own[&region.name()], &region.id) && !is_unfixed(exercise, &own);
+        let is_mine =
+            !is_unwritten(&own[&region.name()], ExerciseId::of(&region.id)) && !is_unfixed(exercise, &own);
         // The log must not credit the learner with a known mistake's decision.
         let is_replaced = wanted.iter().any(|name| name.starts_with(&format!("{}/", region.id)));
         let statement = if is_replaced { String::new() } else { credit_statement(exercise) };
@@ -170,8 +172,8 @@ fn strip(source: &mut Source) {
 pub fn authors(repo: &Repo, lab: &Lab) -> Result<Vec<(Exercise, Author)>> {
     let own = bodies(&learners(repo, lab)?);
     let author = |exercise: &Exercise| {
-        let (id, is_unfixed) = (exercise.id.as_str(), is_unfixed(exercise, &own));
-        let bodies = own.iter().filter(|(name, _)| name.split(' ').next() == Some(id));
+        let (id, is_unfixed) = (exercise.id, is_unfixed(exercise, &own));
+        let bodies = own.iter().filter(|(name, _)| name.split(' ').next() == Some(&id.to_string()));
         let unwritten: Vec<bool> = bodies.map(|(_, body)| is_unfixed || is_unwritten(body, id)).collect();
         // Code without markers is compiled unchanged, so it counts as the learner's.
         match (unwritten.contains(&true), unwritten.contains(&false)) {
@@ -243,13 +245,13 @@ fn credit_statement(exercise: &Exercise) -> String {
         None => ("decided", &[][..]),
     };
     format!(
-        "::core_types::learner::ran(&::core_types::learner::Exercise {{ id: {:?}, phrase: {phrase:?}, log: &{log:?} }});",
-        exercises::number(&exercise.id)
+        "::core_types::learner::ran(&::core_types::learner::Exercise {{ id: \"{}\", phrase: {phrase:?}, log: &{log:?} }});",
+        exercise.id
     )
 }
 
 /// Whether the body still has the starter's `todo!` outside of comments.
-fn is_unwritten(body: &str, id: &str) -> bool {
+fn is_unwritten(body: &str, id: ExerciseId) -> bool {
     let code: String = scanner::without_comments(body).split_whitespace().collect();
     code.contains(&format!("todo!(\"lab{id}:"))
 }
@@ -268,7 +270,7 @@ pub(crate) fn summary(repo: &Repo, lab: &Lab, wanted: &[String]) -> Result<Vec<S
     let authors = authors(repo, lab)?;
     let [whole, parts, missing] = [Author::Learner, Author::Both, Author::Reference].map(|wanted| {
         let exercises = authors.iter().filter(|(_, author)| *author == wanted);
-        listed(&exercises.map(|(exercise, _)| exercises::number(&exercise.id)).collect::<Vec<_>>())
+        listed(&exercises.map(|(exercise, _)| exercise.id).collect::<Vec<_>>())
     });
     let mut mine = whole;
     if !parts.is_empty() {
@@ -297,11 +299,11 @@ pub(crate) fn summary(repo: &Repo, lab: &Lab, wanted: &[String]) -> Result<Vec<S
 }
 
 /// Formats exercise IDs as `5.1, 5.3 to 5.8`.
-pub fn listed(ids: &[(u32, u32)]) -> String {
-    let runs = ids.chunk_by(|one, next| (one.0, one.1 + 1) == *next);
-    let text = |run: &[(u32, u32)]| match run {
-        [(lab, first), .., (_, last)] if run.len() > 2 => format!("{lab}.{first} to {lab}.{last}"),
-        _ => run.iter().map(|(lab, number)| format!("{lab}.{number}")).collect::<Vec<_>>().join(", "),
+pub fn listed(ids: &[ExerciseId]) -> String {
+    let runs = ids.chunk_by(|one, next| ExerciseId::new(one.lab, one.number + 1) == *next);
+    let text = |run: &[ExerciseId]| match run {
+        [first, _, .., last] => format!("{first} to {last}"),
+        _ => exercise_id::join(run, ", "),
     };
     runs.map(text).collect::<Vec<_>>().join(", ")
 }

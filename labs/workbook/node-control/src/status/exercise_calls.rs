@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::fs;
 
 use colored::Colorize;
-use repository::exercises;
+use repository::exercise_id::ExerciseId;
 use repository::repo::Repo;
 
 use super::table::StatusTable;
@@ -32,8 +32,7 @@ fn draw<'a>(answers: impl Iterator<Item = (&'a Node, String)>, width: usize) -> 
         if runs.is_empty() {
             continue;
         }
-        let counts: Vec<_> =
-            runs.iter().map(|((lab, number), times)| format!("{lab}.{number} ×{times}")).collect();
+        let counts: Vec<_> = runs.iter().map(|(id, times)| format!("{id} ×{times}")).collect();
         let pad = " ".repeat(width - node.name.len());
         table.notes.push(format!("{}{pad}  {}", node.name.bold(), counts.join(", ")));
     }
@@ -57,7 +56,7 @@ pub(crate) fn summarise(mut table: StatusTable) -> StatusTable {
 }
 
 /// The learner's exercises that have run in a node since it started, each with its number of calls.
-pub fn calls(node: &Node) -> Vec<((u32, u32), u64)> {
+pub fn calls(node: &Node) -> Vec<(ExerciseId, u64)> {
     parse(&client::ask(node.port, "INFO exercises").unwrap_or_default())
 }
 
@@ -79,15 +78,15 @@ impl Credit {
     }
 
     /// All exercises that the line names.
-    pub fn exercises(&self) -> impl Iterator<Item = (u32, u32)> {
+    pub fn exercises(&self) -> impl Iterator<Item = ExerciseId> {
         let credits = self.message.split("by your code (").skip(1).filter_map(|rest| rest.split_once(')'));
-        credits.map(|(id, _)| exercises::number(id))
+        credits.map(|(id, _)| ExerciseId::of(id))
     }
 
     /// The exercises that made the logged decision. Empty if the line only reports an exercise's first call.
-    pub fn deciders(&self) -> impl Iterator<Item = (u32, u32)> {
+    pub fn deciders(&self) -> impl Iterator<Item = ExerciseId> {
         let credits = self.message.split("by your code (").skip(1).filter_map(|rest| rest.split_once(')'));
-        credits.filter(|(_, rest)| *rest != ", for the first time").map(|(id, _)| exercises::number(id))
+        credits.filter(|(_, rest)| *rest != ", for the first time").map(|(id, _)| ExerciseId::of(id))
     }
 }
 
@@ -100,11 +99,10 @@ pub fn logged(repo: &Repo, nodes: &[Node]) -> BTreeSet<Credit> {
     nodes.iter().flat_map(of).collect()
 }
 
-/// Parses `INFO exercises`: `exercise_5.1:2` becomes `((5, 1), 2)`.
-fn parse(info: &str) -> Vec<((u32, u32), u64)> {
+/// Parses `INFO exercises`, whose fields are such as `exercise_5.1:2`.
+fn parse(info: &str) -> Vec<(ExerciseId, u64)> {
     let field = |(name, times): (&str, &str)| {
-        let (lab, number) = name.strip_prefix("exercise_")?.split_once('.')?;
-        Some(((lab.parse().ok()?, number.parse().ok()?), times.parse().ok()?))
+        Some((name.strip_prefix("exercise_")?.parse().ok()?, times.parse().ok()?))
     };
     client::fields(info).filter_map(field).collect()
 }
@@ -129,7 +127,7 @@ mod tests {
     #[test]
     fn exercise_counts_are_picked_out_of_the_info_reply() {
         let info = "# Exercises\r\nexercise_5.1:2\r\nexercise_5.10:1204\r\nexercise_x:1\r\nrole:master\r\n";
-        assert_eq!(parse(info), [((5, 1), 2), ((5, 10), 1204)]);
+        assert_eq!(parse(info), [(ExerciseId::new(5, 1), 2), (ExerciseId::new(5, 10), 1204)]);
         assert!(parse("").is_empty());
     }
 }

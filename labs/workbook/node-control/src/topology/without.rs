@@ -6,6 +6,7 @@ use std::fs;
 use anyhow::{Context, Result, bail};
 use lessons::promises::{self, Promise};
 use lessons::terminal_experiments::{self, Recipe, TerminalExperiment};
+use repository::exercise_id::ExerciseId;
 use repository::exercises;
 use repository::repo::Repo;
 use serde::{Deserialize, Serialize};
@@ -14,16 +15,14 @@ use terminal::say;
 use super::Shape;
 use super::riddle::Riddle;
 
-/// The exercises whose code does not run in a node, and where it runs instead.
-const OUTSIDE: [(&[&str], &str); 3] = [
-    (&["6.1", "6.2", "6.3", "6.7", "6.8", "6.9"], "clients and proxies"),
-    (&["8.6"], "clients"),
-    (&["8.7", "8.8", "8.9", "8.10"], "the tool that moves slots"),
-];
-
 /// Where an exercise's code runs, if not in a node.
-pub fn runs_outside(exercise: &str) -> Option<&'static str> {
-    OUTSIDE.iter().find(|(exercises, _)| exercises.contains(&exercise)).map(|(_, keeper)| *keeper)
+pub fn runs_outside(exercise: ExerciseId) -> Option<&'static str> {
+    match (exercise.lab, exercise.number) {
+        (6, 1..=3 | 7..=9) => Some("clients and proxies"),
+        (8, 6) => Some("clients"),
+        (8, 7..=10) => Some("the tool that moves slots"),
+        _ => None,
+    }
 }
 
 /// The removed promise, as stored while the nodes run.
@@ -123,7 +122,7 @@ impl Missing {
 
     /// Who keeps the promise, if it is not the nodes.
     fn keeper(&self) -> Option<&'static str> {
-        let keeper = |mistake: &String| runs_outside(mistake.split_once('/')?.0);
+        let keeper = |mistake: &String| runs_outside(ExerciseId::of(mistake.split_once('/')?.0));
         match self.mistakes() {
             [] => Some("the operator"),
             mistakes => mistakes.iter().find_map(keeper),

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use anyhow::{Context, Result, ensure};
 use formats::catalog::{self, Catalog, Mistake, Promise};
 
+use crate::exercise_id::ExerciseId;
 use crate::exercises::{self, Exercise};
 use crate::repo::{self, Lab, Repo};
 
@@ -40,9 +41,10 @@ pub struct Failure {
 }
 
 /// The recorded failure of a mistake, or an empty one.
-pub fn failure(catalog: &Catalog, id: &str, mistake: &str) -> Failure {
-    let known =
-        catalog.exercise(id).and_then(|entry| entry.mistakes.iter().find(|known| known.name == mistake));
+pub fn failure(catalog: &Catalog, id: ExerciseId, mistake: &str) -> Failure {
+    let known = catalog
+        .exercise(&id.to_string())
+        .and_then(|entry| entry.mistakes.iter().find(|known| known.name == mistake));
     known.cloned().map(|Mistake { fingerprint, run, .. }| Failure { fingerprint, run }).unwrap_or_default()
 }
 
@@ -58,20 +60,25 @@ pub fn read(repo: &Repo, lab: &Lab) -> Result<Catalog> {
 /// The expected contents of the catalog: the declarations, plus the recorded dependencies and fingerprints.
 pub fn text(repo: &Repo, lab: &Lab) -> Result<String> {
     let old = read(repo, lab)?;
-    text_with(repo, lab, |id| old.exercise(id)?.needs.clone(), |id, name| failure(&old, id, name))
+    text_with(
+        repo,
+        lab,
+        |id| old.exercise(&id.to_string())?.needs.clone(),
+        |id, name| failure(&old, id, name),
+    )
 }
 
 /// Like [`text`], with dependencies and fingerprints supplied by the caller.
 pub fn text_with(
     repo: &Repo,
     lab: &Lab,
-    needs: impl Fn(&str) -> Option<Vec<String>>,
-    failure: impl Fn(&str, &str) -> Failure,
+    needs: impl Fn(ExerciseId) -> Option<Vec<String>>,
+    failure: impl Fn(ExerciseId, &str) -> Failure,
 ) -> Result<String> {
     let exercises = exercises::load_all(repo, lab)?;
     let promises = promises(repo, lab, &exercises)?;
     let common = |exercise: &Exercise| catalog::Exercise {
-        id: exercise.id.clone(),
+        id: exercise.id.to_string(),
         title: exercise.title.clone(),
         display_title: Some(exercise.display_title.clone()),
         chapter: exercise.chapter.clone(),
@@ -81,7 +88,7 @@ pub fn text_with(
     let (tasks, exercises): (Vec<&Exercise>, Vec<&Exercise>) =
         exercises.iter().partition(|exercise| exercise.world.is_some());
     let task = tasks.first().map(|task| common(task));
-    let entry = |id: &str, mistake: &lessons::mistakes::Mistake| {
+    let entry = |id: ExerciseId, mistake: &lessons::mistakes::Mistake| {
         let Failure { fingerprint, run } = failure(id, &mistake.name);
         let breaks = promises.get(&format!("{id}/{}", mistake.name)).cloned();
         Mistake { name: mistake.name.clone(), why: mistake.why.clone(), breaks, fingerprint, run }
@@ -90,8 +97,8 @@ pub fn text_with(
         points: exercise.points,
         core: exercise.core,
         rule: exercise.rule.clone(),
-        needs: needs(&exercise.id),
-        mistakes: exercise.mistakes.iter().map(|mistake| entry(&exercise.id, mistake)).collect(),
+        needs: needs(exercise.id),
+        mistakes: exercise.mistakes.iter().map(|mistake| entry(exercise.id, mistake)).collect(),
         bug: exercise.bug.as_ref().map(|bug| catalog::Bug {
             starter: exercise.buggy_bodies().into_values().map(String::from).collect(),
             upstream: bug.upstream.clone(),

@@ -46,7 +46,7 @@ fn route(lab: &Lab, exercises: &[Exercise]) -> String {
             Priority::Recommended => "extra, recommended",
             Priority::Extra => "extra",
         };
-        rows.push([exercise.id.clone(), kind.into(), file, exercise.display_title.clone()]);
+        rows.push([exercise.id.to_string(), kind.into(), file, exercise.display_title.clone()]);
     }
     let advice = match lab.has_programs() {
         true => "One program is enough to pass the lab.",
@@ -111,6 +111,7 @@ mod tests {
     use std::process::Command;
 
     use super::*;
+    use crate::exercise_id::ExerciseId;
     use crate::fixture::small_workbook;
 
     const STARTER: &str = "\
@@ -125,8 +126,8 @@ pub fn one(n: u8) -> u8 {
 ";
 
     fn exercise(id: &str, core: bool) -> Exercise {
-        let [id, display_title, file, chapter] = [id, "Title", "src/a.rs", "a.html#b"].map(String::from);
-        Exercise { id, display_title, file, chapter, core, ..Exercise::default() }
+        let [display_title, file, chapter] = ["Title", "src/a.rs", "a.html#b"].map(String::from);
+        Exercise { id: ExerciseId::of(id), display_title, file, chapter, core, ..Exercise::default() }
     }
 
     fn annotated(repo: &Repo, core: bool) -> String {

@@ -10,6 +10,7 @@ use formats::report::HISTORY;
 use regions::digest::Sources;
 
 use super::Progress;
+use crate::exercise_id::ExerciseId;
 use crate::exercises;
 use crate::repo::{Lab, Repo};
 
@@ -17,6 +18,11 @@ pub(crate) type Digests = BTreeMap<String, u64>;
 
 pub fn read(repo: &Repo, lab: &Lab) -> History {
     History::read(&repo.path(HISTORY), lab.id)
+}
+
+/// The exercises of a lab that were scored last by name.
+pub fn selection(repo: &Repo, lab: &Lab) -> Vec<ExerciseId> {
+    read(repo, lab).selection.iter().map(|id| ExerciseId::of(id)).collect()
 }
 
 pub fn edit<T>(repo: &Repo, lab: &Lab, change: impl FnOnce(&mut History) -> T) -> Result<T> {
@@ -32,20 +38,21 @@ pub(crate) fn digests(repo: &Repo, lab: &Lab) -> Result<Digests> {
         let needs = catalog.exercise(id).and_then(|exercise| exercise.needs.as_deref());
         (id.to_string(), sources.digest(id, needs.unwrap_or_default()))
     };
-    Ok(exercises::load_all(repo, lab)?.iter().map(|exercise| digest(&exercise.id)).collect())
+    Ok(exercises::load_all(repo, lab)?.iter().map(|exercise| digest(&exercise.id.to_string())).collect())
 }
 
 /// The exercises whose code has changed since they were scored, in order.
-pub fn stale(repo: &Repo, lab: &Lab, progress: &Progress) -> Result<Vec<String>> {
+pub fn stale(repo: &Repo, lab: &Lab, progress: &Progress) -> Result<Vec<ExerciseId>> {
     let mut scored = read(repo, lab).digests;
     // A file in another language may belong to any program, so it says nothing about the unstarted ones.
-    scored.retain(|id, _| !lab.has_programs() || progress.passed(id) || progress.failed(id));
+    let has_result = |id| progress.passed(id) || progress.failed(id);
+    scored.retain(|id, _| !lab.has_programs() || has_result(ExerciseId::of(id)));
     if scored.is_empty() {
         return Ok(Vec::new());
     }
     let current = digests(repo, lab)?;
     scored.retain(|id, old| current.get(id).is_some_and(|new| new != old));
-    let mut ids = Vec::from_iter(scored.into_keys());
-    ids.sort_by_key(|id| exercises::number(id));
+    let mut ids = Vec::from_iter(scored.keys().map(|id| ExerciseId::of(id)));
+    ids.sort();
     Ok(ids)
 }

@@ -5,7 +5,7 @@ pub mod history;
 mod load;
 mod unscored;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::PathBuf;
 
@@ -16,8 +16,9 @@ use lessons::review::{Record, missing_answers};
 use serde::{Deserialize, Serialize};
 
 pub use self::unscored::is_written;
+use crate::backup;
+use crate::exercise_id::ExerciseId;
 use crate::repo::{self, Lab, Repo};
-use crate::{backup, exercises};
 
 const FILE: &str = "progress.toml";
 
@@ -32,7 +33,7 @@ const HEAD: &str = "\
 pub struct Progress {
     /// The lab that the learner scored or reset last. Earlier releases neither write nor read this key.
     pub current_lab: Option<u32>,
-    /// Keyed by exercise ID.
+    /// Keyed by exercise ID, or by a step of the evening.
     pub exercises: BTreeMap<String, Exercise>,
     /// The results of `cargo workbook quiz`, keyed by question ID.
     pub questions: BTreeMap<String, Record>,
@@ -97,11 +98,11 @@ impl Progress {
     /// Records the results of a score report.
     pub(crate) fn absorb(&mut self, report: &Report) {
         for score in &report.exercises {
-            self.exercise(&score.id).state = LastScore::Was(score.state);
+            self.entry(&score.id).state = LastScore::Was(score.state);
         }
         if let Some(task) = &report.task {
             let earned = task.stars.named().into_iter().filter(|(_, is_earned)| *is_earned);
-            let entry = self.exercise(&task.id);
+            let entry = self.entry(&task.id);
             entry.state = LastScore::Was(task.state);
             entry.stars = earned.map(|(star, _)| star).collect();
         }
@@ -109,30 +110,45 @@ impl Progress {
 
     /// Whether the learner can move on from an exercise. A design must be safe and live, but need not be
     /// lean.
-    pub fn done(&self, id: &str) -> bool {
-        self.passed(id) || self.exercises.get(id).is_some_and(|exercise| exercise.stars.len() >= 2)
+    pub fn done(&self, id: ExerciseId) -> bool {
+        self.passed(id) || self.get(id).is_some_and(|exercise| exercise.stars.len() >= 2)
     }
 
     /// The entry of an exercise, which is created if it is missing.
-    pub fn exercise(&mut self, id: &str) -> &mut Exercise {
-        self.exercises.entry(id.to_string()).or_default()
+    pub fn exercise(&mut self, id: ExerciseId) -> &mut Exercise {
+        self.entry(&id.to_string())
+    }
+
+    pub(crate) fn entry(&mut self, key: &str) -> &mut Exercise {
+        self.exercises.entry(key.to_owned()).or_default()
+    }
+
+    /// The entry of an exercise, if it has one.
+    pub fn get(&self, id: ExerciseId) -> Option<&Exercise> {
+        self.exercises.get(&id.to_string())
+    }
+
+    /// Whether a step of [the evening](crate::evening_route) that is no exercise has been recorded.
+    pub fn has_passed_step(&self, key: &str) -> bool {
+        self.exercises.get(key).is_some_and(|step| step.state == LastScore::Was(State::Passed))
     }
 
     /// Whether the exercise passed when it was last scored.
-    pub fn passed(&self, id: &str) -> bool {
-        self.exercises.get(id).is_some_and(|exercise| exercise.state == LastScore::Was(State::Passed))
+    pub fn passed(&self, id: ExerciseId) -> bool {
+        self.get(id).is_some_and(|exercise| exercise.state == LastScore::Was(State::Passed))
     }
 
     /// Whether the exercise failed when it was last scored.
-    pub fn failed(&self, id: &str) -> bool {
-        self.exercises.get(id).is_some_and(|exercise| exercise.state == LastScore::Was(State::Failed))
+    pub fn failed(&self, id: ExerciseId) -> bool {
+        self.get(id).is_some_and(|exercise| exercise.state == LastScore::Was(State::Failed))
     }
 
     /// Whether any exercise of this lab has passed or failed.
     pub fn has_begun(&self, lab: &Lab) -> bool {
         self.exercises
             .keys()
-            .any(|id| exercises::number(id).0 == lab.id && (self.passed(id) || self.failed(id)))
+            .map(|key| ExerciseId::of(key))
+            .any(|id| id.lab == lab.id && (self.passed(id) || self.failed(id)))
     }
 
     /// How the learner has answered a question so far.
@@ -147,7 +163,7 @@ impl Progress {
     }
 
     /// Whether an exercise is understood. `None` if it has no questions.
-    pub fn understood(&self, id: &str, questions: &[Question]) -> Option<bool> {
+    pub fn understood(&self, id: ExerciseId, questions: &[Question]) -> Option<bool> {
         let own = questions.iter().filter(|question| question.exercise == id);
         let records: Vec<_> = own.map(|question| self.record(question)).collect();
         (!records.is_empty()).then(|| missing_answers(&records) == 0)
@@ -188,13 +204,14 @@ impl Progress {
 
     /// A table of what is written and understood, for people who read the file.
     fn summary(&self, questions: &[Question]) -> String {
-        let is_begun = |one: &&Question| self.passed(&one.exercise) || self.questions.contains_key(&one.id);
-        let mut ids: Vec<_> = questions.iter().filter(is_begun).map(|question| &question.exercise).collect();
+        let is_begun = |one: &&Question| {
+            self.passed(ExerciseId::of(&one.exercise)) || self.questions.contains_key(&one.id)
+        };
+        let ids =
+            BTreeSet::from_iter(questions.iter().filter(is_begun).map(|one| ExerciseId::of(&one.exercise)));
         if ids.is_empty() {
             return String::new();
         }
-        ids.sort_by_key(|id| exercises::number(id));
-        ids.dedup();
         let mut text =
             "# The exercises with questions. This table is calculated from those below.\n[summary]\n"
                 .to_string();
@@ -207,7 +224,7 @@ impl Progress {
 
     fn to_text(&self, questions: &[Question]) -> String {
         let mut ids: Vec<_> = self.exercises.keys().collect();
-        ids.sort_by_key(|id| exercises::number(id));
+        ids.sort_by_key(|id| ExerciseId::of(id));
         let current_lab = self.current_lab.map_or(String::new(), |lab| format!("current_lab = {lab}\n\n"));
         let mut text = format!("{HEAD}{current_lab}{}", self.summary(questions));
         for id in ids {
@@ -252,14 +269,22 @@ mod tests {
             vec![score("1.10", State::Failed), score("1.9", State::Passed)],
             Some(task),
         ));
-        progress.exercise("1.10").hints = 2;
+        progress.exercise(ExerciseId::of("1.10")).hints = 2;
         let text = progress.to_text(&[]);
         let expected = "[exercises.\"1.9\"]\nstate = \"passed\"\n\n[exercises.\"1.10\"]\nstate = \"failed\"\nhints = 2\n\n\
             [exercises.\"1.11\"]\nstate = \"failed\"\nstars = [\"safe\", \"live\"]\n\n";
         assert_eq!(text, format!("{HEAD}{expected}"));
         assert_eq!(toml::from_str::<Progress>(&text).unwrap(), progress);
-        assert!(progress.passed("1.9") && !progress.passed("1.10") && !progress.passed("7.7"));
-        assert!(progress.done("1.9") && progress.done("1.11") && !progress.done("1.10"));
+        assert!(
+            progress.passed(ExerciseId::of("1.9"))
+                && !progress.passed(ExerciseId::of("1.10"))
+                && !progress.passed(ExerciseId::of("7.7"))
+        );
+        assert!(
+            progress.done(ExerciseId::of("1.9"))
+                && progress.done(ExerciseId::of("1.11"))
+                && !progress.done(ExerciseId::of("1.10"))
+        );
     }
 
     #[test]
@@ -294,7 +319,7 @@ mod tests {
     fn concurrent_edits_lose_no_changes() {
         let (_folder, repo) = crate::fixture::small_workbook();
         let changes: [fn(&mut Progress); 2] = [
-            |progress| progress.exercise("0.1").hints += 1,
+            |progress| progress.exercise(ExerciseId::of("0.1")).hints += 1,
             |progress| progress.questions.entry("first".into()).or_default().misses += 1,
         ];
         std::thread::scope(|scope| {
@@ -313,7 +338,7 @@ mod tests {
         let damaged = "[exercises.\"0.1\"]\nstate = \"passed\"\n\n[exercises";
         repo::write(&path(&repo), damaged).unwrap();
         for _ in 0..2 {
-            assert!(Progress::edit(&repo, |_| ()).unwrap().passed("0.1"));
+            assert!(Progress::edit(&repo, |_| ()).unwrap().passed(ExerciseId::of("0.1")));
         }
         assert_eq!(repo::read(&repo.path("progress-backup/001/progress.toml")).unwrap(), damaged);
         assert!(!repo.path("progress-backup/002").exists(), "the new file is not damaged");

@@ -10,34 +10,37 @@ use regions::region::{self, Region};
 use regions::scanner::{is_todo, normalised};
 
 use super::{LastScore, Progress, history};
+use crate::exercise_id::ExerciseId;
 use crate::exercises::{self, Exercise};
 use crate::repo::{Lab, Repo};
 use crate::{generate, source};
 
 impl Progress {
     /// The exercises of a lab that are written, at least in part, but have no score.
-    pub fn unscored(&self, repo: &Repo, lab: &Lab) -> Result<Vec<String>> {
+    pub fn unscored(&self, repo: &Repo, lab: &Lab) -> Result<Vec<ExerciseId>> {
         let mut written = exercises::load_all(repo, lab)?;
-        written.retain(|exercise| !self.done(&exercise.id) && is_written(repo, lab, exercise));
+        written.retain(|exercise| !self.done(exercise.id) && is_written(repo, lab, exercise));
         if written.is_empty() {
             return Ok(Vec::new());
         }
         let (scored, current) = (history::read(repo, lab).digests, history::digests(repo, lab)?);
-        let has_score = |id: &String| match self.exercises.get(id).map(|entry| entry.state) {
+        let has_score = |id: ExerciseId| match self.get(id).map(|entry| entry.state) {
             None | Some(LastScore::Never) => false,
             // If the digest is gone, a later result that passed may have been deleted with it.
-            Some(_) if self.failed(id) => scored.contains_key(id),
+            Some(_) if self.failed(id) => scored.contains_key(&id.to_string()),
             // Code that reaches a `todo!` scores as "not started", which holds until the code changes.
-            Some(_) => scored.get(id) == current.get(id),
+            Some(_) => scored.get(&id.to_string()) == current.get(&id.to_string()),
         };
-        Ok(written.into_iter().map(|exercise| exercise.id).filter(|id| !has_score(id)).collect())
+        Ok(written.into_iter().map(|exercise| exercise.id).filter(|id| !has_score(*id)).collect())
     }
 }
 
 /// Whether the exercise differs from its starter in more than comments and layout.
 pub fn is_written(repo: &Repo, lab: &Lab, exercise: &Exercise) -> bool {
     let folder = repo.path(&lab.lab);
-    if Program::of(&exercise.id).is_some_and(|program| matches!(program.command(&folder), Ok(Some(_)))) {
+    if Program::of(&exercise.id.to_string())
+        .is_some_and(|program| matches!(program.command(&folder), Ok(Some(_))))
+    {
         return true;
     }
     let path = repo.path(source::file_of(repo, lab, exercise));

@@ -9,12 +9,18 @@ use std::path::Path;
 use anyhow::{Context, Result, bail, ensure};
 use formats::run::FailedRun;
 use lessons::questions::{Choice, Question};
+use repository::exercise_id::ExerciseId;
 use repository::repo::{self, Lab, Repo};
 
 use crate::check::Problems;
 
 /// Compares each choice that names this mistake with the mistake's run, stored in the file `run`.
-pub(crate) fn wrong_choices(questions: &[Question], exercise: &str, mistake: &str, run: &Path) -> Problems {
+pub(crate) fn wrong_choices(
+    questions: &[Question],
+    exercise: ExerciseId,
+    mistake: &str,
+    run: &Path,
+) -> Problems {
     let problem = |question: &Question| {
         let choice = question.choices.iter().find(|choice| choice.mistake.as_deref() == Some(mistake))?;
         let proved = Transcript::of_mistake(run).and_then(|run| run.gives(question, choice));
@@ -91,7 +97,7 @@ mod tests {
         let yours = lines.iter().map(|line| line.to_string()).collect();
         let run = FailedRun { seed, yours, details: vec!["two lead".into()], ..FailedRun::default() };
         repo::write(file.path(), &run.to_json()).unwrap();
-        wrong_choices(&[question], "5.2", "half", file.path()).concat()
+        wrong_choices(&[question], ExerciseId::of("5.2"), "half", file.path()).concat()
     }
 
     #[test]
@@ -137,7 +143,13 @@ mod tests {
 
     #[test]
     fn a_question_that_names_a_missing_run_is_rejected() {
-        assert_eq!(wrong_choices(&[question()], "5.2", "half", Path::new("missing.json")).len(), 1);
-        assert!(wrong_choices(&[question()], "5.2", "not-asked-about", Path::new("missing.json")).is_empty());
+        assert_eq!(
+            wrong_choices(&[question()], ExerciseId::of("5.2"), "half", Path::new("missing.json")).len(),
+            1
+        );
+        assert!(
+            wrong_choices(&[question()], ExerciseId::of("5.2"), "not-asked-about", Path::new("missing.json"))
+                .is_empty()
+        );
     }
 }

@@ -5,10 +5,13 @@ use crate::node_failure::{Cause, NodeFailure};
 use crate::promises::{Attack, Hang, targets};
 use crate::verdict;
 
+fn ids(texts: &[&str]) -> Vec<ExerciseId> {
+    texts.iter().map(|text| ExerciseId::of(text)).collect()
+}
+
 /// The targets of a learner who has written these exercises, with every promise kept.
 fn kept(written: &[&str]) -> Vec<Target> {
-    let written = Vec::from_iter(written.iter().map(|id| id.to_string()));
-    let mut targets = targets(&Repo::find().unwrap(), &[5], &written).unwrap();
+    let mut targets = targets(&Repo::find().unwrap(), &[5], &ids(written)).unwrap();
     for trial in targets.iter_mut().flat_map(|target| &mut target.trials) {
         (trial.finding, trial.folder) = (Finding::Kept, "no-logs".into());
     }
@@ -17,7 +20,7 @@ fn kept(written: &[&str]) -> Vec<Target> {
 
 fn trial_of<'a>(targets: &'a mut [Target], id: &str) -> &'a mut Trial {
     let mut trials = targets.iter_mut().flat_map(|target| &mut target.trials);
-    trials.find(|trial| trial.choices.iter().any(|choice| choice == id)).unwrap()
+    trials.find(|trial| trial.under_test.contains(&ExerciseId::of(id))).unwrap()
 }
 
 fn broken() -> Finding {
@@ -30,7 +33,7 @@ fn failed(cause: Cause) -> Finding {
 
 /// The report of a drill without incidents, on one line.
 fn report(targets: &[Target], failing: &[&str]) -> String {
-    let text = render(&Repo::find().unwrap(), targets, &[], failing)
+    let text = render(&Repo::find().unwrap(), targets, &[], &ids(failing))
         + &verdict::render(&[], targets, &[], "logs".as_ref());
     Vec::from_iter(terminal::plain(&text).split_whitespace()).join(" ")
 }
@@ -38,14 +41,14 @@ fn report(targets: &[Target], failing: &[&str]) -> String {
 #[test]
 fn an_exercise_that_passes_is_not_blamed_if_a_failing_one_ran_in_the_same_nodes() {
     for (failing, calls, expected) in [
-        (&["5.2"][..], &[(5, 1), (5, 2)][..], "5.2"),
-        (&["4.7", "9.3"], &[(4, 7), (5, 1)], "4.7"),
-        (&["5.1", "5.2"], &[(5, 1), (5, 2)], "5.1"),
-        (&["5.2"], &[(5, 1)], "5.1"),
+        (&["5.2"][..], &["5.1", "5.2"][..], "5.2"),
+        (&["4.7", "9.3"], &["4.7", "5.1"], "4.7"),
+        (&["5.1", "5.2"], &["5.1", "5.2"], "5.1"),
+        (&["5.2"], &["5.1"], "5.1"),
     ] {
         let mut targets = kept(&["5.1"]);
         let trial = trial_of(&mut targets, "5.1");
-        (trial.finding, trial.calls) = (broken(), calls.to_vec());
+        (trial.finding, trial.calls) = (broken(), ids(calls));
         let text = report(&targets, failing);
         assert!(text.contains(&format!("✗ one vote per epoch ({expected}): broken.")), "{text}");
         assert_eq!(text.contains("5.1"), expected == "5.1", "{text}");
@@ -56,8 +59,8 @@ fn an_exercise_that_passes_is_not_blamed_if_a_failing_one_ran_in_the_same_nodes(
 fn of_several_exercises_under_test_only_the_failing_one_is_blamed() {
     let mut targets = kept(&["2.3", "3.6"]);
     let trial = trial_of(&mut targets, "2.3");
-    assert_eq!(blame::suspects(trial, &["3.6"]), ["3.6"]);
-    assert_eq!(blame::suspects(trial, &[]), ["2.3", "3.6"]);
+    assert_eq!(blame::suspects(trial, &ids(&["3.6"])), ids(&["3.6"]));
+    assert_eq!(blame::suspects(trial, &[]), ids(&["2.3", "3.6"]));
 }
 
 #[test]
@@ -91,7 +94,7 @@ fn a_broken_promise_skips_the_incidents_unless_their_logs_are_wanted_for_another
         (broken(), &["5.2", "5.5"], true, true),
     ] {
         let trial = Trial { finding, ..trial_of(&mut kept(&["5.2"]), "5.2").clone() };
-        let attack = Attack { failing, wants_logs, hang: &Hang::default() };
+        let attack = Attack { failing: &ids(failing), wants_logs, hang: &Hang::default() };
         assert_eq!(attack.needs_incidents(&[trial]), expected, "{failing:?}, {wants_logs}");
     }
 }
@@ -99,7 +102,7 @@ fn a_broken_promise_skips_the_incidents_unless_their_logs_are_wanted_for_another
 #[test]
 fn a_suggestion_leaves_the_promise_and_the_damage_to_the_prediction() {
     let targets = kept(&["5.2"]);
-    let text = suggestion(&targets, &[&Exercise { id: "5.2".into(), ..Exercise::default() }]);
+    let text = suggestion(&targets, &[&Exercise { id: ExerciseId::of("5.2"), ..Exercise::default() }]);
     assert!(text.contains("Predict") && text.contains("just the quorum"), "{text}");
     assert!(!text.contains("majority") && !text.contains("halves"), "{text}");
 }

@@ -121,7 +121,10 @@ fn the_summary_lists_the_functions_that_the_learner_wrote() {
     ] {
         assert_eq!(Sandbox::new(bodies).copy().unwrap(), vec![expected.to_string()]);
     }
-    assert_eq!(listed(&[(5, 1), (5, 3), (5, 4), (5, 5), (5, 7), (5, 8)]), "5.1, 5.3 to 5.5, 5.7, 5.8");
+    assert_eq!(
+        listed(&[1, 3, 4, 5, 7, 8].map(|number| ExerciseId::new(5, number))),
+        "5.1, 5.3 to 5.5, 5.7, 5.8"
+    );
 }
 
 #[test]
@@ -213,7 +216,7 @@ fn a_todo_inside_a_comment_is_ignored() {
     for body in
         [todo, "let a = b'\"'; // \"\n todo! ( \"lab 0.3: x\" )", "/* /* a */ */ todo!(\"lab 0.3: x\")"]
     {
-        assert!(is_unwritten(body, "0.3"), "{body}");
+        assert!(is_unwritten(body, ExerciseId::of("0.3")), "{body}");
     }
     let body = |text: &str| text.replace("TODO", todo);
     for body in [
@@ -223,7 +226,7 @@ fn a_todo_inside_a_comment_is_ignored() {
         "todo!(\"later\")".into(),
         String::new(),
     ] {
-        assert!(!is_unwritten(&body, "0.3"), "{body}");
+        assert!(!is_unwritten(&body, ExerciseId::of("0.3")), "{body}");
     }
 }
 
