@@ -6,8 +6,12 @@ use crate::workbook::Workbook;
 #[ignore = "uses the book's ports"]
 fn a_fault_that_cannot_be_injected_gives_no_verdict() {
     let workbook = Workbook::new();
-    // Without the PID file, the drill cannot kill the replica. The client runs in target/cluster/clients.
-    workbook.install("ha-cli", r#"rm ../replica.pid; exec ../../../tools/real/ha-cli "$@""#);
+    // With a file in place of its folder, the replica cannot restart. The client runs in
+    // target/cluster/clients.
+    workbook.install(
+        "ha-cli",
+        r#"mv ../replica ../moved; touch ../replica; exec ../../../tools/real/ha-cli "$@""#,
+    );
     let screen = workbook.expect("! cargo workbook drill 1", &["No verdict.", "replica restarts", "Logs:"]);
     assert!(!screen.contains("Not recovered") && !screen.contains("exercises"), "{screen}");
 }
