@@ -68,7 +68,7 @@ pub(crate) fn undo(repo: &Repo, name: LabName) -> Result<()> {
 /// line, so that the experiment's output stays on the screen.
 pub(crate) fn score_restored(repo: &Repo, name: LabName) -> Result<()> {
     let (lab, Exercise { id, .. }) = exercises::find(repo, name)?;
-    scoring::failing_now(repo, &lab, vec![id.clone()])?;
+    scoring::failing_now(repo, &lab, vec![id])?;
 
     let progress = Progress::load(repo)?;
     if history::stale(repo, &lab, &progress)?.contains(&id) {
@@ -117,19 +117,19 @@ mod tests {
     use super::*;
 
     const FILE: &str = "labs/lab-0-wire/src/lib.rs";
-    const NAME: LabName = LabName { lab: 0, exercise: Some(1) };
+    const ID: ExerciseId = ExerciseId::new(0, 1);
 
     #[test]
     fn undo_restores_only_the_named_exercise() {
         let (_folder, repo) = small_workbook();
-        checkpoint(&repo, NAME).unwrap();
+        checkpoint(&repo, ID.into()).unwrap();
         let later = repo::read(&repo.path(FILE)).unwrap() + "// <exercise 0.2>\nlater\n// </exercise>\n";
         let experiment = later.replace("    2\n", "    3\n");
         repo::write(&repo.path(FILE), &experiment).unwrap();
-        undo(&repo, NAME).unwrap();
+        undo(&repo, ID.into()).unwrap();
         assert_eq!(repo::read(&repo.path(FILE)).unwrap(), later);
         assert_eq!(repo::read(&repo.path("progress-backup/002").join(FILE)).unwrap(), experiment);
-        assert!(undo(&repo, NAME).unwrap_err().to_string().starts_with("0.1 has no checkpoint"));
+        assert!(undo(&repo, ID.into()).unwrap_err().to_string().starts_with("0.1 has no checkpoint"));
     }
 
     #[test]
@@ -140,12 +140,12 @@ mod tests {
         repo::write(&module, &answer).unwrap();
         repo::write(&repo.path(FILE), "mod one;\n").unwrap();
         let spares = add_spares(&repo.path(FILE), &answer);
-        answers::diff(&repo, NAME, answers::Other::Starter).unwrap();
-        checkpoint(&repo, NAME).unwrap();
-        answers::reset(&repo, NAME, true).unwrap();
+        answers::diff(&repo, ID.into(), answers::Other::Starter).unwrap();
+        checkpoint(&repo, ID.into()).unwrap();
+        answers::reset(&repo, ID.into(), true).unwrap();
         assert!(repo::read(&module).unwrap().contains("todo!"));
         assert!(Progress::default().unscored(&repo, &repo.labs[0]).unwrap().is_empty());
-        undo(&repo, NAME).unwrap();
+        undo(&repo, ID.into()).unwrap();
         assert_eq!(repo::read(&module).unwrap(), answer);
         assert_eq!(repo::read(&spares[0]).unwrap(), answer);
     }
@@ -153,9 +153,9 @@ mod tests {
     #[test]
     fn undo_after_reset_names_the_backup_that_has_the_answer() {
         let (_folder, repo) = small_workbook();
-        let error = || undo(&repo, NAME).unwrap_err().to_string();
+        let error = || undo(&repo, ID.into()).unwrap_err().to_string();
         assert!(error().ends_with("cargo workbook checkpoint 0.1"));
-        answers::reset(&repo, NAME, true).unwrap();
+        answers::reset(&repo, ID.into(), true).unwrap();
         // A later backup of the same file has only the starter's body.
         backup::make(&repo, [&PathBuf::from(FILE)]).unwrap();
         assert!(error().ends_with(&format!("progress-backup/001/{FILE}")), "{}", error());
@@ -164,10 +164,12 @@ mod tests {
     #[test]
     fn undo_fails_and_names_the_backup_if_markers_are_missing() {
         let (_folder, repo) = small_workbook();
-        checkpoint(&repo, NAME).unwrap();
+        checkpoint(&repo, ID.into()).unwrap();
         repo::write(&repo.path(FILE), "fn mine() {}\n").unwrap();
-        assert!(checkpoint(&repo, NAME).is_err());
-        assert!(undo(&repo, NAME).unwrap_err().to_string().ends_with(&format!("progress-backup/001/{FILE}")));
+        assert!(checkpoint(&repo, ID.into()).is_err());
+        assert!(
+            undo(&repo, ID.into()).unwrap_err().to_string().ends_with(&format!("progress-backup/001/{FILE}"))
+        );
         assert_eq!(repo::read(&repo.path(FILE)).unwrap(), "fn mine() {}\n");
     }
 }

@@ -152,7 +152,7 @@ enum Task {
     /// Start, crash or partition background nodes: a pair, star, tree, chain, Sentinel group or cluster
     #[command(subcommand)]
     Cluster(commands::cluster::Task),
-    /// Attack your code and its promises in running nodes, or test your own client (`drill client`)
+    /// Test your code and its promises in running nodes, or your own client (`drill client`)
     Drill(drill_runner::Options),
     /// Start nodes that break one promise of a chapter, and find out which
     Riddle(commands::riddle::Options),

@@ -215,7 +215,7 @@ fn a_drill_shows_the_evenings_split_brain_on_one_screen() {
     let timeline = ["replica-1 replaced master", "promoted to master", "demoted to replica"];
     let end = ["14 acknowledged writes", "Exercise 5.2 ", "were skipped", "exit 1"];
     let output = drill("5", &[&timeline[..], &end].concat());
-    assert!(rows(&output).skip_while(|line| !line.contains("Attacking")).count() < 40);
+    assert!(rows(&output).skip_while(|line| !line.contains("Testing your code's promises")).count() < 40);
     let with_all = Vec::from_iter(output.lines().filter(|line| line.contains("--all")));
     assert!(matches!(with_all[..], [line] if line.contains("cluster log --all")), "{with_all:?}");
 }

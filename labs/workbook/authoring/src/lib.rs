@@ -4,11 +4,11 @@
 
 mod check;
 mod class;
-pub(crate) mod handout;
+mod handout;
 mod leaks;
 mod mistakes;
 mod mutants;
-pub(crate) mod releases;
+mod releases;
 mod suite_runner;
 
 use std::path::PathBuf;

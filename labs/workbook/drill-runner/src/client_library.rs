@@ -2,14 +2,14 @@
 //!
 //! The reader's program is a *wrapper* around that library: it reads `GET key` and `INCR key` on standard
 //! input, and prints one line for each. Every [fault] gets a new [deployment] and a new process, so it has
-//! the same result alone and among the others. A [trial] plays one fault, and the [report] judges it.
+//! the same result alone and among the others. An [incident] plays one fault, and the [report] judges it.
 
 mod deployment;
 mod fault;
+mod incident;
 mod ledger;
 mod report;
 mod tcp_proxy;
-mod trial;
 
 use std::env;
 
@@ -23,8 +23,9 @@ use terminal::say;
 use self::deployment::Shape;
 use self::fault::Fault;
 use self::report::Row;
-use crate::program_testbed::{self, Executable, Testbed};
-use crate::{is_interrupted, with_cleanup};
+use crate::cleanup::{is_interrupted, with_cleanup};
+use crate::options::Common;
+use crate::scenario::{self, Executable, Scenario};
 
 /// The options that only `drill client` has.
 #[derive(Args, Clone, Debug, Default, PartialEq, Eq)]
@@ -48,8 +49,8 @@ pub(crate) struct Options {
 }
 
 /// Plays the faults, and prints the report. Returns false if the program fails one, or cannot be drilled.
-pub(crate) fn run(repo: &Repo, options: &crate::Options) -> Result<bool> {
-    let Options { shape, faults, command } = &options.client;
+pub(crate) fn run(repo: &Repo, client: &Options, options: &Common) -> Result<bool> {
+    let Options { shape, faults, command } = client;
     ensure!(
         !command.is_empty(),
         "name your program, such as: cargo workbook drill client python3 app.py. For examples, see \
@@ -62,8 +63,8 @@ pub(crate) fn run(repo: &Repo, options: &crate::Options) -> Result<bool> {
     ensure!(!options.keep && !options.reference, "`drill client` has neither --keep nor --reference");
     let shape = shape.unwrap_or(Shape::Sentinel);
     let faults = fault::select(faults, shape)?;
-    let port = program_testbed::choose_port(repo, options.port, |port| deployment::listeners(shape, port))?;
-    let server = program_testbed::choose_server(repo, options.server.as_deref())?;
+    let port = scenario::choose_port(repo, options.port, |port| deployment::listeners(shape, port))?;
+    let server = scenario::choose_server(repo, options.server.as_deref())?;
     let directory = env::current_dir().context("cannot read the current directory")?;
 
     let server_name = server.file_stem().unwrap_or_default().display();
@@ -71,7 +72,8 @@ pub(crate) fn run(repo: &Repo, options: &crate::Options) -> Result<bool> {
     let play_fault = |fault: &Fault| {
         let name = format!("client-{}", fault.name());
         let executable = Executable { name, command: command.clone(), directory: directory.clone() };
-        play(&mut Testbed::new(repo, &executable, &server, port), shape, *fault)
+        let testbed = scenario::testbed(repo, shape.of_plan(), &server, port);
+        play(&mut Scenario::new(&testbed, &executable), shape, *fault)
     };
     let rows: Vec<Row> = with_cleanup(repo, || faults.iter().map_while(play_fault).collect())?;
     if !rows.is_empty() {
@@ -86,13 +88,13 @@ pub(crate) fn run(repo: &Repo, options: &crate::Options) -> Result<bool> {
 }
 
 /// Plays one fault, and stops its processes. Returns `None` if the drill cannot continue, and prints why.
-fn play(testbed: &mut Testbed<'_>, shape: Shape, fault: Fault) -> Option<Row> {
-    testbed.step(fault.name(), fault.describe());
-    let row = trial::play(testbed, shape, fault);
-    testbed.stop();
+fn play(scenario: &mut Scenario<'_>, shape: Shape, fault: Fault) -> Option<Row> {
+    scenario.step(fault.name(), fault.describe());
+    let row = incident::play(scenario, shape, fault);
+    scenario.stop();
     // Ctrl-C also stops the nodes, which would look like a result.
     if is_interrupted() {
         return None;
     }
-    row.inspect_err(|error| testbed.print_failure(error)).ok()
+    row.inspect_err(|error| scenario.print_failure(error)).ok()
 }

@@ -13,7 +13,8 @@ mod blame;
 mod output;
 pub(super) mod report;
 mod run;
-mod testbed;
+#[cfg(test)]
+mod tests;
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -29,17 +30,18 @@ use lessons::terminal_experiments::{self, Action, TerminalExperiment};
 use node_control::folders::nodes_folder;
 use node_control::lifecycle;
 use node_control::programs::Programs;
+use node_control::status::exercise_calls::{self, Decision};
 use node_control::topology::{Plan, Shape, without};
 use node_control::wait::now;
 use repository::exercise_id::ExerciseId;
 use repository::repo::Repo;
 use supervisor::Ports;
 
-use self::run::Finding;
-use self::testbed::Setup;
-use crate::is_interrupted;
+use self::run::Verdict;
+use crate::cleanup::is_interrupted;
 use crate::narration::announce;
-use crate::node_failure::NodeFailure;
+use crate::testbed::node_failure::NodeFailure;
+use crate::testbed::{Lifetime, Servers, Testbed};
 
 /// How many experiments run at a time. Their nodes mostly wait for timers, so this exceeds the cores.
 const WORKERS: usize = 8;
@@ -51,10 +53,12 @@ const LAST_START: Duration = Duration::from_secs(270);
 const PORTS: Range<u16> = 12_000..22_000;
 
 /// A promise, and its experiments for the learner's code.
-pub(crate) struct Target {
-    promise: Promise,
-    trials: Vec<Trial>,
-    /// Why there is no trial.
+pub(crate) struct TestedPromise {
+    declared: Promise,
+    /// The exercise that keeps the promise.
+    exercise: ExerciseId,
+    experiments: Vec<Experiment>,
+    /// Why there is no experiment.
     untested: Option<Untested>,
 }
 
@@ -67,16 +71,16 @@ enum Untested {
 
 /// One experiment, with the learner's code.
 #[derive(Clone)]
-struct Trial {
+struct Experiment {
     chapter: u32,
-    experiment: TerminalExperiment,
+    script: TerminalExperiment,
     /// The exercises under test that the learner has written.
     under_test: Vec<ExerciseId>,
     /// What the nodes run in place of the reference: those exercises, or in tests known mistakes.
     choices: Vec<String>,
     /// The folder of the nodes' logs.
     folder: PathBuf,
-    finding: Finding,
+    verdict: Verdict,
     /// The learner's exercises that ran in the nodes.
     calls: Vec<ExerciseId>,
     /// Whether the drill gave up this experiment, because a node had hung elsewhere.
@@ -98,7 +102,7 @@ impl Hang {
 }
 
 /// What the drill knows before the experiments, and shares with them.
-pub(crate) struct Attack<'a> {
+pub(crate) struct Conditions<'a> {
     /// The exercises that fail their tests.
     pub(crate) failing: &'a [ExerciseId],
     /// Whether the incidents also run to leave logs of a failing exercise that has broken no promise.
@@ -106,79 +110,79 @@ pub(crate) struct Attack<'a> {
     pub(crate) hang: &'a Hang,
 }
 
-impl Attack<'_> {
-    /// Whether the incidents are worth running after these first trials.
-    fn needs_incidents(&self, trials: &[Trial]) -> bool {
-        let broken = || trials.iter().filter(|trial| trial.is_broken());
-        let is_blamed = |id| broken().any(|trial| blame::suspects(trial, self.failing).contains(id));
+impl Conditions<'_> {
+    /// Whether the incidents are worth running after these first experiments.
+    fn needs_incidents(&self, experiments: &[Experiment]) -> bool {
+        let broken = || experiments.iter().filter(|experiment| experiment.is_broken());
+        let is_blamed =
+            |id| broken().any(|experiment| blame::suspects(experiment, self.failing).contains(id));
         let lacks_logs = self.wants_logs && !self.failing.iter().all(is_blamed);
         !self.hang.has_happened() && (broken().count() == 0 || lacks_logs)
     }
 }
 
 /// The promises of these chapters, and those of other chapters that a `written` exercise can break.
-pub(crate) fn targets(repo: &Repo, chapters: &[u32], written: &[ExerciseId]) -> Result<Vec<Target>> {
-    let mut targets = Vec::new();
+pub(crate) fn load(repo: &Repo, chapters: &[u32], written: &[ExerciseId]) -> Result<Vec<TestedPromise>> {
+    let mut promises = Vec::new();
     for chapter in repo.labs.iter().filter(|lab| lab.layer).map(|lab| lab.id) {
-        let experiments = terminal_experiments::load(&repo.root, chapter)?;
-        if experiments.all.is_empty() {
+        let scripts = terminal_experiments::load(&repo.root, chapter)?;
+        if scripts.all.is_empty() {
             continue;
         }
-        for promise in promises::load(&repo.root, chapter)? {
-            let own = experiments.all.iter().filter(|experiment| experiment.promise == promise.id);
-            let mut trials = Vec::from_iter(own.zip(1..).map(|(experiment, number)| {
-                let ids = experiment.exercises.iter().map(|id| ExerciseId::of(id));
+        for declared in promises::load(&repo.root, chapter)? {
+            let own = scripts.all.iter().filter(|script| script.promise == declared.id);
+            let mut experiments = Vec::from_iter(own.zip(1..).map(|(script, number)| {
+                let ids = script.exercises.iter().map(|id| ExerciseId::of(id));
                 let under_test = ids.filter(|id| written.contains(id)).collect();
-                Trial::new(repo, chapter, number, experiment.clone(), under_test)
+                Experiment::new(repo, chapter, number, script.clone(), under_test)
             }));
-            trials.retain(|trial| !trial.under_test.is_empty());
+            experiments.retain(|experiment| !experiment.under_test.is_empty());
 
-            let exercise = ExerciseId::of(promise.exercise.as_deref().unwrap_or_default());
-            let untested = if !cfg!(unix) && trials.extract_if(.., |trial| trial.freezes()).count() > 0 {
-                Untested::Impossible("Windows cannot freeze a process".into())
+            let exercise = ExerciseId::of(declared.exercise.as_deref().unwrap_or_default());
+            let obstacle = if !cfg!(unix) && experiments.extract_if(.., |one| one.freezes()).count() > 0 {
+                Some("Windows cannot freeze a process".into())
             } else if let Some(place) = without::runs_outside(exercise) {
-                Untested::Impossible(format!("{exercise} runs in {place}, not in a node"))
+                Some(format!("{exercise} runs in {place}, not in a node"))
             } else {
-                experiments
-                    .untested
-                    .get(&promise.id)
-                    .cloned()
-                    .map_or(Untested::Unwritten, Untested::Impossible)
+                scripts.untested.get(&declared.id).cloned()
             };
-            let untested = if written.contains(&exercise) { untested } else { Untested::Unwritten };
+            let obstacle = obstacle.filter(|_| written.contains(&exercise));
+            let untested =
+                experiments.is_empty().then(|| obstacle.map_or(Untested::Unwritten, Untested::Impossible));
 
-            if chapters.contains(&chapter) || !trials.is_empty() {
-                targets.push(Target { promise, untested: trials.is_empty().then_some(untested), trials });
+            if chapters.contains(&chapter) || !experiments.is_empty() {
+                promises.push(TestedPromise { declared, exercise, experiments, untested });
             }
         }
     }
-    Ok(targets)
+    Ok(promises)
 }
 
-/// Runs the experiments of all targets. `incidents` runs beside them, once those of the failing
+/// Runs the experiments of all promises. `incidents` runs beside them, once those of the failing
 /// exercises are done. Returns `None` if these have made it needless.
-pub(crate) fn attack<T>(
+pub(crate) fn run_all<T>(
     repo: &Repo,
     programs: &Programs,
-    targets: &mut [Target],
-    attack: &Attack<'_>,
+    promises: &mut [TestedPromise],
+    conditions: &Conditions<'_>,
     incidents: impl FnOnce() -> T,
 ) -> Option<T> {
     let _ = fs::remove_dir_all(experiments_folder(repo));
     let programs = &programs.with_reference_client();
-    let mut trials = Vec::from_iter(targets.iter_mut().flat_map(|target| &mut target.trials));
-    let is_first = |trial: &Trial| trial.under_test.iter().any(|id| attack.failing.contains(id));
-    trials.sort_by_key(|trial| !is_first(trial));
-    let first_count = trials.iter().filter(|trial| is_first(trial)).count();
+    let mut experiments = Vec::from_iter(promises.iter_mut().flat_map(|promise| &mut promise.experiments));
+    let is_first =
+        |experiment: &Experiment| experiment.under_test.iter().any(|id| conditions.failing.contains(id));
+    experiments.sort_by_key(|experiment| !is_first(experiment));
+    let first_count = experiments.iter().filter(|experiment| is_first(experiment)).count();
 
-    let queue = Vec::from_iter(trials.iter().map(|trial| Trial::clone(trial)));
+    let queue = Vec::from_iter(experiments.iter().map(|experiment| Experiment::clone(experiment)));
     let (next, last_start) = (AtomicUsize::new(0), now() + LAST_START);
     let (sender, results) = mpsc::channel();
     let first_failure = Once::new();
     if !queue.is_empty() {
         let experiments = if queue.len() == 1 { "experiment" } else { "experiments" };
         announce(&format!(
-            "  Attacking your code's promises, in {} {experiments} on other nodes …",
+            "  Testing your code's promises, in {} {experiments} on other nodes …",
             queue.len()
         ));
     }
@@ -188,26 +192,26 @@ pub(crate) fn attack<T>(
             scope.spawn(move || {
                 while now() < last_start && !is_interrupted() {
                     let index = next.fetch_add(1, Ordering::SeqCst);
-                    let Some(trial) = queue.get(index) else { break };
-                    let trial = trial.decided(repo, programs, attack.hang);
+                    let Some(experiment) = queue.get(index) else { break };
+                    let experiment = experiment.decided(repo, programs, conditions.hang);
                     // The report has to wait for the other experiments and the incidents.
-                    if let Some(failure) = trial.node_failure() {
+                    if let Some(failure) = experiment.node_failure() {
                         first_failure.call_once(|| announce(&format!("    In an experiment, {failure}")));
                     }
-                    let _ = sender.send((index, trial));
+                    let _ = sender.send((index, experiment));
                 }
             });
         }
 
         let mut first = Vec::new();
         while first.len() < first_count {
-            let Ok((index, trial)) = results.recv() else { break };
-            first.extend((index < first_count).then(|| trial.clone()));
-            *trials[index] = trial;
+            let Ok((index, experiment)) = results.recv() else { break };
+            first.extend((index < first_count).then(|| experiment.clone()));
+            *experiments[index] = experiment;
         }
 
-        let value = (attack.needs_incidents(&first) && !is_interrupted()).then(incidents);
-        results.into_iter().for_each(|(index, trial)| *trials[index] = trial);
+        let value = (conditions.needs_incidents(&first) && !is_interrupted()).then(incidents);
+        results.into_iter().for_each(|(index, experiment)| *experiments[index] = experiment);
         value
     })
 }
@@ -217,85 +221,95 @@ pub(crate) fn attack<T>(
 pub(crate) fn keep_broken(
     repo: &Repo,
     programs: &Programs,
-    targets: &mut [Target],
+    promises: &mut [TestedPromise],
     failing: &[ExerciseId],
     port: u16,
 ) {
-    let Some(target) = report::featured(targets, failing).map(|index| &mut targets[index]) else { return };
-    let Some(trial) = target.trials.iter_mut().find(|trial| trial.is_broken()) else { return };
+    let Some(promise) = report::featured(promises, failing).map(|index| &mut promises[index]) else { return };
+    let Some(experiment) = promise.experiments.iter_mut().find(|experiment| experiment.is_broken()) else {
+        return;
+    };
     lifecycle::stop_all(repo, |_| ());
-    let name = &target.promise.name;
+    let name = &promise.declared.name;
     announce(&format!("  Repeating the experiment for \"{name}\" on nodes that stay up …"));
 
     let programs = &programs.with_reference_client();
-    let setup = Setup { is_kept: true, ..trial.setup(repo.clone(), programs, port) };
-    match run::run(setup, &trial.experiment, true) {
-        (finding @ Finding::Broken(_), _) => (trial.finding, trial.folder) = (finding, nodes_folder(repo)),
+    match experiment.run(repo, programs, port, Lifetime::UntilStopped, true) {
+        (verdict @ Verdict::Broken(_), _) => {
+            (experiment.verdict, experiment.folder) = (verdict, nodes_folder(repo));
+        }
         _ => announce("  This time the promise did not break, so the report describes the earlier run."),
     }
 }
 
 /// The learner's exercises that ran in any experiment.
-pub(crate) fn calls(targets: &[Target]) -> BTreeSet<ExerciseId> {
-    targets.iter().flat_map(|target| &target.trials).flat_map(|trial| trial.calls.clone()).collect()
+pub(crate) fn calls(promises: &[TestedPromise]) -> BTreeSet<ExerciseId> {
+    promises
+        .iter()
+        .flat_map(|promise| &promise.experiments)
+        .flat_map(|experiment| experiment.calls.clone())
+        .collect()
 }
 
 fn experiments_folder(repo: &Repo) -> PathBuf {
     nodes_folder(repo).join(node_control::folders::EXPERIMENTS_FOLDER)
 }
 
-impl Target {
-    /// The exercise that keeps the promise. Each promise of a lab that nodes run has one.
-    fn exercise(&self) -> ExerciseId {
-        ExerciseId::of(self.promise.exercise.as_deref().unwrap_or_default())
-    }
-
+impl TestedPromise {
     pub(crate) fn is_broken(&self) -> bool {
-        self.trials.iter().any(Trial::is_broken)
+        self.experiments.iter().any(Experiment::is_broken)
     }
 
     pub(crate) fn node_failure(&self) -> Option<&NodeFailure> {
-        self.trials.iter().find_map(Trial::node_failure)
+        self.experiments.iter().find_map(Experiment::node_failure)
     }
 }
 
-impl Trial {
+impl Experiment {
     /// `number` counts the experiments of one promise.
     fn new(
         repo: &Repo,
         chapter: u32,
         number: usize,
-        experiment: TerminalExperiment,
+        script: TerminalExperiment,
         under_test: Vec<ExerciseId>,
-    ) -> Trial {
+    ) -> Experiment {
         let choices = under_test.iter().map(ExerciseId::to_string).collect();
-        let folder = experiments_folder(repo).join(format!("{chapter}-{}-{number}", experiment.promise));
-        let finding = Finding::Inconclusive("the drill ran out of time".into());
-        Trial {
+        let folder = experiments_folder(repo).join(format!("{chapter}-{}-{number}", script.promise));
+        let verdict = Verdict::Inconclusive("the drill ran out of time".into());
+        Experiment {
             chapter,
-            experiment,
+            script,
             under_test,
             choices,
             folder,
-            finding,
+            verdict,
             calls: Vec::new(),
             is_skipped: false,
         }
     }
 
     fn is_broken(&self) -> bool {
-        matches!(self.finding, Finding::Broken(_) | Finding::NodeFailed(_))
+        matches!(self.verdict, Verdict::Broken(_) | Verdict::NodeFailed(_))
     }
 
     fn node_failure(&self) -> Option<&NodeFailure> {
-        if let Finding::NodeFailed(failure) = &self.finding { Some(failure) } else { None }
+        if let Verdict::NodeFailed(failure) = &self.verdict { Some(failure) } else { None }
     }
 
     fn freezes(&self) -> bool {
-        self.experiment.steps.iter().any(|step| matches!(step.action, Action::Freeze(_)))
+        self.script.steps.iter().any(|step| matches!(step.action, Action::Freeze(_)))
     }
 
-    fn setup<'a>(&'a self, repo: Repo, programs: &'a Programs, port: u16) -> Setup<'a> {
+    /// Runs the steps on fresh nodes. Also returns the learner's exercises that ran in them.
+    fn run(
+        &self,
+        repo: &Repo,
+        programs: &Programs,
+        port: u16,
+        lifetime: Lifetime,
+        shows_damage: bool,
+    ) -> (Verdict, Vec<ExerciseId>) {
         let labs = BTreeSet::from_iter(self.under_test.iter().map(|id| id.lab));
         let plan = Plan {
             shape: Shape::of_chapter(self.chapter),
@@ -303,52 +317,60 @@ impl Trial {
             port,
             ..Plan::default()
         };
-        Setup { repo, programs, plan, choices: &self.choices, is_kept: false }
+        let testbed = Testbed::new(repo, plan, Servers::Chosen(programs, &self.choices), lifetime);
+        (run::run(&testbed, programs, &self.script, shows_damage), calls_in(&testbed))
     }
 
-    /// This trial with its finding. The experiment runs again unless the promise is kept or a node has
+    /// This experiment with its verdict. The experiment runs again unless the promise is kept or a node has
     /// failed. The logs stay unless the promise is kept.
-    fn decided(&self, repo: &Repo, programs: &Programs, hang: &Hang) -> Trial {
-        let mut trial = self.clone();
+    fn decided(&self, repo: &Repo, programs: &Programs, hang: &Hang) -> Experiment {
+        let mut experiment = self.clone();
         for is_second in [false, true] {
             if hang.has_happened() {
-                return Trial { is_skipped: true, finding: self.finding.clone(), ..trial };
+                return Experiment { is_skipped: true, verdict: self.verdict.clone(), ..experiment };
             }
-            let (finding, calls) = self.attempt(repo, programs, is_second);
-            trial.finding = if is_second { combine(&trial.finding, finding) } else { finding };
-            trial.calls.extend(calls);
-            hang.note(trial.node_failure());
-            if trial.finding == Finding::Kept || trial.node_failure().is_some() || is_interrupted() {
+            let (verdict, calls) = self.attempt(repo, programs, is_second);
+            experiment.verdict = if is_second { combine(&experiment.verdict, verdict) } else { verdict };
+            experiment.calls.extend(calls);
+            hang.note(experiment.node_failure());
+            if experiment.verdict == Verdict::Kept || experiment.node_failure().is_some() || is_interrupted()
+            {
                 break;
             }
         }
-        if trial.finding == Finding::Kept {
+        if experiment.verdict == Verdict::Kept {
             let _ = fs::remove_dir_all(&self.folder);
         }
-        trial
+        experiment
     }
 
-    fn attempt(&self, repo: &Repo, programs: &Programs, shows_damage: bool) -> (Finding, Vec<ExerciseId>) {
+    fn attempt(&self, repo: &Repo, programs: &Programs, shows_damage: bool) -> (Verdict, Vec<ExerciseId>) {
         let mut reservation = Ports::with_bus_ports(PORTS);
         let count = Plan { shape: Shape::of_chapter(self.chapter), ..Plan::default() }.nodes().len();
         let Some(port) = reservation.take_consecutive(count as u16) else {
-            return (Finding::Inconclusive("no ports are free".into()), Vec::new());
+            return (Verdict::Inconclusive("no ports are free".into()), Vec::new());
         };
         let repo = Repo { nodes_folder: Some(self.folder.clone()), ..repo.clone() };
-        run::run(self.setup(repo, programs, port), &self.experiment, shows_damage)
+        self.run(&repo, programs, port, Lifetime::UntilDropped, shows_damage)
     }
 }
 
+/// The learner's exercises that have run in these nodes. For a node that no longer answers, its log names
+/// some of them.
+fn calls_in(testbed: &Testbed<'_>) -> Vec<ExerciseId> {
+    let nodes = testbed.running();
+    let counted = nodes.iter().flat_map(exercise_calls::calls).map(|(exercise, _)| exercise);
+    let decisions = exercise_calls::logged(testbed.repo, &nodes);
+    counted.chain(decisions.iter().flat_map(Decision::exercises)).collect()
+}
+
 /// The result of two attempts. A promise that broke only once is neither broken nor kept.
-fn combine(first: &Finding, second: Finding) -> Finding {
+fn combine(first: &Verdict, second: Verdict) -> Verdict {
     match (first, &second) {
-        (_, Finding::NodeFailed(_)) | (Finding::Broken(_), Finding::Broken(_)) => second,
-        (Finding::Broken(story), _) | (_, Finding::Broken(story)) => {
-            Finding::Inconclusive(format!("it broke in only one of two runs. {}", story.join(" ")))
+        (_, Verdict::NodeFailed(_)) | (Verdict::Broken(_), Verdict::Broken(_)) => second,
+        (Verdict::Broken(story), _) | (_, Verdict::Broken(story)) => {
+            Verdict::Inconclusive(format!("it broke in only one of two runs. {}", story.join(" ")))
         }
         _ => second,
     }
 }
-
-#[cfg(test)]
-mod tests;

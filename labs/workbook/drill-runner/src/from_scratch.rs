@@ -21,11 +21,12 @@ use repository::repo::Repo;
 use repository::{cargo, scoring};
 use terminal::say;
 
-use crate::program_testbed::{self, Executable, Testbed};
-use crate::{Options, is_interrupted, with_cleanup};
+use crate::cleanup::{is_interrupted, with_cleanup};
+use crate::options::Common;
+use crate::scenario::{self, Executable, Scenario};
 
 /// Drills the finished ones among these programs. Returns false if one fails, or if none is finished.
-pub(crate) fn run(repo: &Repo, selected: &[Program], options: &Options) -> Result<bool> {
+pub(crate) fn run(repo: &Repo, selected: &[Program], options: &Common) -> Result<bool> {
     ensure!(
         !options.keep,
         "this drill stops each program together with its nodes, so it has no --keep. Chapter {LAB} shows how \
@@ -33,7 +34,7 @@ pub(crate) fn run(repo: &Repo, selected: &[Program], options: &Options) -> Resul
     );
     // The ports of a cluster include those of the other two scenarios.
     let cluster = |port| Plan { shape: Shape::Cluster, port, ..Plan::default() }.nodes();
-    let port = program_testbed::choose_port(repo, options.port, cluster)?;
+    let port = scenario::choose_port(repo, options.port, cluster)?;
 
     let finished = if options.reference { selected.to_vec() } else { finished(repo, selected)? };
     if finished.is_empty() {
@@ -43,7 +44,7 @@ pub(crate) fn run(repo: &Repo, selected: &[Program], options: &Options) -> Resul
     }
     let executables = finished.iter().map(|program| executable(repo, *program, options.reference));
     let executables = executables.collect::<Result<Vec<_>>>()?;
-    let server = program_testbed::choose_server(repo, options.server.as_deref())?;
+    let server = scenario::choose_server(repo, options.server.as_deref())?;
     // Stop at the first failure, because the next scenario would overwrite the logs.
     let play = |(program, executable): (&Program, _)| play(repo, *program, executable, &server, port);
     let passes = with_cleanup(repo, || finished.iter().zip(&executables).all(play))?;
@@ -99,17 +100,19 @@ fn play(repo: &Repo, program: Program, executable: &Executable, server: &Path, p
     let Program { id, name, .. } = program;
     let server_name = server.file_stem().unwrap_or_default().display();
     say!("\n  {}\n", format!("{id}  Your {name}, with {server_name}").bold());
-    let mut testbed = Testbed::new(repo, executable, server, port);
-    let result = match program {
-        REPLICA => replica::play(&mut testbed),
-        SENTINEL => sentinel::play(&mut testbed),
-        _ => client::play(&mut testbed),
+    let (shape, play): (_, fn(&mut Scenario<'_>) -> Result<()>) = match program {
+        REPLICA => (Shape::Pair, replica::play),
+        SENTINEL => (Shape::Sentinel, sentinel::play),
+        _ => (Shape::Cluster, client::play),
     };
-    testbed.stop();
+    let testbed = scenario::testbed(repo, shape, server, port);
+    let mut scenario = Scenario::new(&testbed, executable);
+    let result = play(&mut scenario);
+    scenario.stop();
     match &result {
         _ if is_interrupted() => return false,
         Ok(()) => say!("\n  {} Your {name} works with {server_name}.", "Passed.".green().bold()),
-        Err(error) => testbed.print_failure(error),
+        Err(error) => scenario.print_failure(error),
     }
     result.is_ok()
 }

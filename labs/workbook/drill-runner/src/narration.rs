@@ -6,6 +6,7 @@ use std::io::Write;
 use std::path::Path;
 
 use anyhow::{Context, Result};
+use colored::Colorize;
 use node_control::heartbeat;
 use repository::repo;
 use terminal::say;
@@ -50,6 +51,15 @@ impl Narration {
 pub(crate) fn announce(text: &str) {
     heartbeat::postpone();
     say!("{text}");
+}
+
+/// Takes the place of the verdict if the drill itself has failed in this step.
+pub(crate) fn no_verdict(step: &str, error: &str) -> String {
+    format!(
+        "\n  {} The drill itself failed at \"{step}\":\n  {}\n\n  This says nothing about your code.\n",
+        "No verdict.".yellow().bold(),
+        error.trim_end()
+    )
 }
 
 #[cfg(test)]

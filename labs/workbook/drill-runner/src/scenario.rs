@@ -1,12 +1,14 @@
-//! What the drills of whole programs share: the real nodes, the learner's program, named steps, and waiting.
+//! What the drills of whole programs share: someone's program among real nodes, in named steps.
+//!
+//! An error that is a [`Problem`] comes from the drill or its nodes. Any other error is the program's.
 
 mod program;
 mod request;
 pub(super) mod sharding;
 
+use std::fs;
 use std::path::{self, Path, PathBuf};
 use std::process::ExitStatus;
-use std::{fmt, fs};
 
 use anyhow::{Context, Error, Result, anyhow, bail, ensure};
 use colored::Colorize;
@@ -14,10 +16,8 @@ use core_types::Frame;
 use node_control::client::{self, Reply};
 use node_control::discovery::pid_files;
 use node_control::folders::nodes_folder;
-use node_control::lifecycle::{self, storage};
-use node_control::process::{self, Signal, program_log_tail};
+use node_control::process::program_log_tail;
 use node_control::topology::{FIRST_PORT, Node, Plan, Shape};
-use node_control::wait::{now, pause};
 use node_control::{ports, programs};
 use repository::repo::Repo;
 use terminal::say;
@@ -25,9 +25,8 @@ use terminal::say;
 pub(crate) use self::program::Executable;
 use self::program::Running;
 pub(crate) use self::request::ask;
-use crate::driver::{LIMIT, MIN_POLLS};
-use crate::narration::announce;
-use crate::{health, is_interrupted, verdict};
+use crate::narration::{self, announce};
+use crate::testbed::{LIMIT, Lifetime, Problem, Servers, Testbed, health};
 
 /// Like [`ports::choose`], but fails if other nodes are running.
 pub(crate) fn choose_port(
@@ -58,39 +57,23 @@ pub(crate) fn choose_server(repo: &Repo, requested: Option<&Path>) -> Result<Pat
     }
 }
 
-/// The context of an error that the learner's program cannot have caused.
-#[derive(Debug)]
-pub(crate) enum DrillError {
-    Start,
-    Command,
-    Inject,
+/// The real nodes of a scenario, not yet started.
+pub(crate) fn testbed<'a>(repo: &'a Repo, shape: Shape, server: &'a Path, port: u16) -> Testbed<'a> {
+    Testbed::new(repo, Plan { shape, port, ..Plan::default() }, Servers::Real(server), Lifetime::UntilStopped)
 }
 
-impl fmt::Display for DrillError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            DrillError::Start => "cannot start the nodes",
-            DrillError::Command => "a server has failed a command of the drill",
-            DrillError::Inject => "cannot inject the fault",
-        })
-    }
-}
-
-pub(crate) struct Testbed<'a> {
-    pub(crate) repo: &'a Repo,
+pub(crate) struct Scenario<'a> {
+    pub(crate) testbed: &'a Testbed<'a>,
     executable: &'a Executable,
-    server: &'a Path,
-    /// The first node's port.
-    port: u16,
     running: Option<Running>,
     step: &'static str,
 }
 
-impl<'a> Testbed<'a> {
-    pub(crate) fn new(repo: &'a Repo, executable: &'a Executable, server: &'a Path, port: u16) -> Self {
-        let testbed = Testbed { repo, executable, server, port, running: None, step: "start" };
-        let _ = fs::remove_file(testbed.file("log"));
-        testbed
+impl<'a> Scenario<'a> {
+    pub(crate) fn new(testbed: &'a Testbed<'a>, executable: &'a Executable) -> Self {
+        let scenario = Scenario { testbed, executable, running: None, step: "start" };
+        let _ = fs::remove_file(scenario.file("log"));
+        scenario
     }
 
     /// Begins a step, and says what happens in it.
@@ -106,42 +89,7 @@ impl<'a> Testbed<'a> {
 
     /// A file of the learner's program, beside the nodes' logs.
     pub(crate) fn file(&self, extension: &str) -> PathBuf {
-        nodes_folder(self.repo).join(&self.executable.name).with_extension(extension)
-    }
-
-    /// The nodes of a shape, not yet started. The plan is saved, so that the cleanup process finds them.
-    pub(crate) fn plan(&self, shape: Shape) -> Result<Vec<Node>> {
-        let plan = Plan { shape, port: self.port, ..Plan::default() };
-        plan.save(self.repo)?;
-        // `ha-server` accepts Redis's options, so it is started in the same way. These drills restart no
-        // node, so an AOF would only let a slow disk cause timeouts in the learner's program.
-        let adapt = |node| Node { is_redis: true, is_durable: false, ..node };
-        let nodes: Vec<Node> = plan.nodes().into_iter().map(adapt).collect();
-        lifecycle::forget_logs(self.repo, &nodes);
-        Ok(nodes)
-    }
-
-    pub(crate) fn start_nodes(&self, nodes: &[Node]) -> Result<()> {
-        for node in nodes {
-            ensure!(!is_interrupted(), "interrupted");
-            storage::delete(self.repo, node);
-            lifecycle::start(self.repo, self.server, node).context(DrillError::Start)?;
-        }
-        Ok(())
-    }
-
-    pub(crate) fn crash(&self, node: &Node) -> Result<()> {
-        lifecycle::crash(self.repo, node).map(drop).context(DrillError::Inject)
-    }
-
-    pub(crate) fn signal(&self, node: &Node, signal: Signal) -> Result<()> {
-        process::signal(self.pid(node)?, signal).context(DrillError::Inject)
-    }
-
-    /// The process ID of a node that is to get a signal.
-    pub(crate) fn pid(&self, node: &Node) -> Result<u32> {
-        let pid = pid_files::running(self.repo, node).with_context(|| format!("{} has exited", node.name));
-        pid.context(DrillError::Inject)
+        nodes_folder(self.testbed.repo).join(&self.executable.name).with_extension(extension)
     }
 
     /// Starts a program that replies on standard output, and must flush it itself.
@@ -166,8 +114,8 @@ impl<'a> Testbed<'a> {
     }
 
     /// `None` while the program is running, or if none was started.
-    pub(crate) fn exit_status(&mut self) -> Option<ExitStatus> {
-        self.running.as_mut().and_then(Running::exit_status)
+    pub(crate) fn exit_status(&self) -> Option<ExitStatus> {
+        self.running.as_ref().and_then(Running::exit_status)
     }
 
     /// Fails if the program is a script, and has exited with this status because it could not be run.
@@ -186,31 +134,21 @@ impl<'a> Testbed<'a> {
     /// Stops the program first, so that its log does not end in connection errors.
     pub(crate) fn stop(&mut self) {
         self.stop_program();
-        lifecycle::stop_all(self.repo, |_| ());
+        self.testbed.stop();
     }
 
-    /// Repeats `check` until it succeeds. After a generous timeout, returns its last error.
-    pub(crate) fn wait<T>(&mut self, mut check: impl FnMut(&Self) -> Result<T>) -> Result<T> {
-        let (began, mut polls) = (now(), 0);
-        loop {
-            ensure!(!is_interrupted(), "interrupted");
-            if let Some(status) = self.exit_status() {
-                self.check_interpreter(status)?;
-                bail!("your program has exited ({status})");
+    /// Waits like the testbed, but ends at once if the program exits.
+    pub(crate) fn wait<T>(&self, mut condition: impl FnMut() -> Result<T>) -> Result<T> {
+        self.testbed.wait(LIMIT, || match self.exit_status() {
+            None => condition().map(Ok),
+            Some(status) => {
+                Ok(self.check_interpreter(status).and(Err(anyhow!("your program has exited ({status})"))))
             }
-            let result = check(self);
-            polls += 1;
-            // Each poll of a program that hangs takes seconds, so the minimum number cannot always be met.
-            let limit = if polls < MIN_POLLS { 2 * LIMIT } else { LIMIT };
-            if result.is_ok() || now() - began > limit {
-                return result;
-            }
-            pause();
-        }
+        })?
     }
 
-    pub(crate) fn wait_for_reply(&mut self, node: &Node, command: &str, expected: &str) -> Result<()> {
-        self.wait(|_| {
+    pub(crate) fn wait_for_reply(&self, node: &Node, command: &str, expected: &str) -> Result<()> {
+        self.wait(|| {
             let reply = ask(node, command)?.to_string();
             ensure!(reply == expected, "{} answers `{command}` with `{reply}`, not `{expected}`", node.name);
             Ok(())
@@ -218,8 +156,8 @@ impl<'a> Testbed<'a> {
     }
 
     /// Writes a key, and waits until one replica has acknowledged it, and therefore all earlier writes.
-    pub(crate) fn wait_for_replica(&mut self, master: &Node, key: &str) -> Result<()> {
-        self.wait(|_| {
+    pub(crate) fn wait_for_replica(&self, master: &Node, key: &str) -> Result<()> {
+        self.wait(|| {
             // `WAIT` refers to the writes of its own connection.
             let count = client::request(master.port, &[&format!("SET {key} yes"), "WAIT 1 500"])?;
             ensure!(
@@ -231,13 +169,13 @@ impl<'a> Testbed<'a> {
         })
     }
 
-    pub(crate) fn wait_until_healthy(&mut self, nodes: &[Node]) -> Result<()> {
-        self.wait(|_| health::check(nodes).map(drop).map_err(|problem| anyhow!("{problem}")))
+    pub(crate) fn wait_until_healthy(&self, nodes: &[Node]) -> Result<()> {
+        self.wait(|| health::check(nodes).map(drop).map_err(|problem| anyhow!("{problem}")))
     }
 
     pub(crate) fn print_failure(&self, error: &Error) {
-        if error.is::<DrillError>() {
-            say!("{}", verdict::no_verdict(self.step, &format!("{error:#}")).trim_end());
+        if error.is::<Problem>() {
+            say!("{}", narration::no_verdict(self.step, &format!("{error:#}")).trim_end());
             return;
         }
         say!("\n  {} in the step \"{}\": {error:#}", "Failed".red().bold(), self.step);
@@ -253,9 +191,10 @@ pub(crate) fn address(node: &Node) -> String {
 
 /// Sends a command that must succeed to one of the drill's own servers.
 pub(crate) fn execute(node: &Node, command: &str) -> Result<Reply> {
-    let reply = ask(node, command).context(DrillError::Command)?;
+    let problem = || Problem::Operation("a server has failed a command of the drill".into());
+    let reply = ask(node, command).with_context(problem)?;
     if matches!(reply.0, Frame::Error(_)) {
-        return Err(anyhow!("{} answers `{command}` with `{reply}`", node.name).context(DrillError::Command));
+        return Err(anyhow!("{} answers `{command}` with `{reply}`", node.name).context(problem()));
     }
     Ok(reply)
 }

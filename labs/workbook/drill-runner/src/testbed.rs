@@ -1,170 +1,255 @@
-//! The nodes of one experiment, and the faults that its steps inject.
+//! The nodes of a drill. Every drill starts, crashes, freezes and partitions them here, and waits for them
+//! with [`Testbed::wait`].
 
+pub(crate) mod health;
+pub(crate) mod node_failure;
+mod problem;
+mod tool;
+mod wait;
+pub(crate) mod watchdog;
+
+use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::fs;
+use std::path::Path;
 use std::process::{Child, Stdio};
 
-use anyhow::{Context, Result, ensure};
-use node_control::discovery::pid_files;
+use anyhow::Context;
+use node_control::discovery::pid_files::pid_path;
 use node_control::folders::log_path;
-use node_control::lifecycle::{self, cluster_members, command, storage, wait_until_ready};
+use node_control::lifecycle::{self, cluster_members, storage};
 use node_control::logs::action_log;
-use node_control::partition;
-use node_control::process::{self, EXIT_WITH_PARENT, Signal};
+use node_control::process::{self, EXIT_WITH_PARENT, Signal, log_tail};
 use node_control::programs::Programs;
-use node_control::status::exercise_calls::{self, Credit};
 use node_control::topology::{Node, Plan};
+use node_control::{partition, ports};
 use regions::copy::CHOSEN;
-use repository::exercise_id::ExerciseId;
 use repository::repo::Repo;
 
-use crate::client::create_cluster;
-use crate::node_failure::{NodeFailure, Watchdog};
+use self::node_failure::NodeFailure;
+pub(crate) use self::problem::Problem;
+pub(crate) use self::tool::Tool;
+pub(crate) use self::wait::{LIMIT, SENTINEL_LIMIT};
+use self::watchdog::Watchdog;
+use crate::cleanup::is_interrupted;
 
-/// What an experiment's nodes are started with.
-pub(super) struct Setup<'a> {
-    pub(super) repo: Repo,
-    pub(super) programs: &'a Programs,
-    pub(super) plan: Plan,
-    /// The exercises for which the nodes run the learner's code, or the names of known mistakes.
-    pub(super) choices: &'a [String],
-    /// Whether the nodes outlive this process.
-    pub(super) is_kept: bool,
+/// What a testbed's nodes run.
+#[derive(Clone, Copy)]
+pub(crate) enum Servers<'a> {
+    /// What the plan says.
+    Planned(&'a Programs),
+    /// Our nodes, with the learner's code only for these exercises, or with these known mistakes.
+    Chosen(&'a Programs, &'a [String]),
+    /// This program, which takes Redis's options. These drills restart no node, so it gets no AOF, which
+    /// would only let a slow disk cause timeouts.
+    Real(&'a Path),
 }
 
-pub(super) struct Testbed<'a> {
-    setup: Setup<'a>,
-    /// The processes of the nodes that should be running, by the node's number.
-    children: BTreeMap<u16, Child>,
+/// When a testbed's nodes stop.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Lifetime {
+    /// With [`Testbed::stop`] or `cluster down`.
+    UntilStopped,
+    /// When the testbed is dropped, or this process ends.
+    UntilDropped,
+}
+
+/// Its methods take `&self`, so that the condition of a wait can use the testbed too.
+pub(crate) struct Testbed<'a> {
+    pub(crate) repo: &'a Repo,
+    servers: Servers<'a>,
+    lifetime: Lifetime,
+    /// Includes the current partition.
+    plan: RefCell<Plan>,
+    /// The nodes that should be running, by their numbers.
+    running: RefCell<BTreeMap<u16, Running>>,
     watchdog: Watchdog,
 }
 
+struct Running {
+    node: Node,
+    child: Child,
+    is_frozen: bool,
+}
+
+impl Servers<'_> {
+    fn nodes(self, plan: &Plan) -> Vec<Node> {
+        let real = |node| Node { is_redis: true, is_durable: false, ..node };
+        match self {
+            Servers::Real(_) => plan.nodes().into_iter().map(real).collect(),
+            _ => plan.nodes(),
+        }
+    }
+}
+
 impl<'a> Testbed<'a> {
-    pub(super) fn new(setup: Setup<'a>) -> Testbed<'a> {
-        let nodes = setup.plan.nodes();
-        lifecycle::forget_logs(&setup.repo, &nodes);
-        let watchdog = Watchdog::start(&setup.repo, &nodes);
-        Testbed { setup, children: BTreeMap::new(), watchdog }
+    /// Deletes the logs of earlier nodes, but starts none.
+    pub(crate) fn new(repo: &'a Repo, plan: Plan, servers: Servers<'a>, lifetime: Lifetime) -> Testbed<'a> {
+        let nodes = servers.nodes(&plan);
+        lifecycle::forget_logs(repo, &nodes);
+        let watchdog = Watchdog::start(repo, &nodes);
+        Testbed { repo, servers, lifetime, plan: RefCell::new(plan), running: RefCell::default(), watchdog }
     }
 
-    /// Starts all nodes without data. If `masters` is given, only that many of them form a cluster.
-    pub(super) fn start(&mut self, masters: Option<usize>) -> Result<()> {
-        let nodes = self.setup.plan.nodes();
-        self.setup.plan.save(&self.setup.repo)?;
-        for node in &nodes {
-            storage::delete(&self.setup.repo, node);
-            self.spawn(node)?;
-        }
-
-        let Setup { repo, programs, .. } = &self.setup;
-        if nodes[0].in_cluster {
-            let (members, replicas) = masters.map_or((&nodes[..], 1), |masters| (&nodes[..masters], 0));
-            create_cluster(repo, programs, members, replicas, &self.watchdog)?;
-        }
-        match masters {
-            Some(masters) => cluster_members::make_cluster(repo, programs, &nodes[..masters], 0),
-            None => lifecycle::wait_for_discovery(repo, programs, &nodes),
-        }
+    pub(crate) fn plan(&self) -> Plan {
+        self.plan.borrow().clone()
     }
 
-    fn spawn(&mut self, node: &Node) -> Result<()> {
-        let Setup { repo, programs, choices, is_kept, .. } = &self.setup;
-        let mut command = command(repo, programs.of(node)?, node)?;
-        command.env(CHOSEN, choices.join(",")).stdin(Stdio::null());
-        if !is_kept {
-            // The system closes this pipe even if the drill is killed.
-            command.env(EXIT_WITH_PARENT, "1").stdin(Stdio::piped());
-        }
-
-        let mut child = process::detach(&mut command).spawn().context("cannot start a node")?;
-        let ready = pid_files::write_pid_file(repo, node, child.id())
-            .and_then(|()| wait_until_ready(repo, node, &mut child));
-        self.children.insert(node.number, child);
-        ready
+    /// All nodes of the plan, whether or not they run.
+    pub(crate) fn nodes(&self) -> Vec<Node> {
+        self.servers.nodes(&self.plan.borrow())
     }
 
-    /// The nodes in a list of names that are separated by commas.
-    pub(super) fn find(&self, names: &str) -> Result<Vec<Node>> {
-        names.split(',').map(|name| self.setup.plan.find(name)).collect()
+    /// The nodes that were started and have not been crashed.
+    pub(crate) fn running(&self) -> Vec<Node> {
+        self.running.borrow().values().map(|running| running.node.clone()).collect()
     }
 
-    pub(super) fn running(&self) -> Vec<Node> {
-        let nodes = self.setup.plan.nodes().into_iter();
-        nodes.filter(|node| self.children.contains_key(&node.number)).collect()
+    /// Whether a node was started, and is neither crashed nor frozen.
+    pub(crate) fn is_working(&self, node: &Node) -> bool {
+        self.running.borrow().get(&node.number).is_some_and(|running| !running.is_frozen)
     }
 
-    pub(super) fn log(&self, node: &Node) -> String {
-        String::from_utf8_lossy(&fs::read(log_path(&self.setup.repo, node)).unwrap_or_default()).into_owned()
+    pub(crate) fn log(&self, node: &Node) -> String {
+        String::from_utf8_lossy(&fs::read(log_path(self.repo, node)).unwrap_or_default()).into_owned()
     }
 
-    pub(super) fn kill(&mut self, name: &str) -> Result<()> {
-        let node = self.setup.plan.find(name)?;
-        let mut child = self.children.remove(&node.number).with_context(|| lifecycle::not_running(&node))?;
-        action_log::record(&self.setup.repo, "kill", [name]);
-        child.kill().and_then(|()| child.wait()).map(drop).with_context(|| format!("cannot kill {name}"))
-    }
-
-    pub(super) fn restart(&mut self, name: &str) -> Result<()> {
-        action_log::record(&self.setup.repo, "up", [name]);
-        self.spawn(&self.setup.plan.find(name)?)?;
-        partition::apply(&self.running(), &self.setup.plan.partition).map(drop)
-    }
-
-    /// Suspends a node while `meanwhile` runs.
-    pub(super) fn freeze(&mut self, name: &str, meanwhile: impl FnOnce()) -> Result<()> {
-        let node = self.setup.plan.find(name)?;
-        let pid = self.children.get(&node.number).with_context(|| lifecycle::not_running(&node))?.id();
-        process::signal(pid, Signal::Stop)?;
-        meanwhile();
-        process::signal(pid, Signal::Continue)
-    }
-
-    /// Replaces the partition with one between these groups, or heals it if there is none.
-    pub(super) fn partition(&mut self, groups: &str) -> Result<()> {
-        let (nodes, Setup { repo, plan, .. }) = (self.running(), &mut self.setup);
-        let groups = Vec::from_iter(groups.split_whitespace().map(str::to_owned));
-        plan.partition = match groups.is_empty() {
-            true => Vec::new(),
-            false => partition::sides(plan, &groups, |name| plan.find(name))?,
-        };
-        action_log::record_partition(repo, plan);
-        partition::apply(&nodes, &plan.partition)?;
-        plan.save(repo)
-    }
-
-    /// Fails if a node has exited that no step has killed.
-    pub(super) fn require_running(&mut self) -> Result<()> {
-        for node in self.running() {
-            let status = self.children.get_mut(&node.number).and_then(|child| child.try_wait().ok()?);
-            ensure!(status.is_none(), "{} has exited", node.name);
+    /// Starts these nodes without data. The plan is saved first, so that the cleanup process finds them.
+    pub(crate) fn start(&self, nodes: &[Node]) -> Result<(), Problem> {
+        self.plan.borrow().save(self.repo)?;
+        for node in nodes {
+            storage::delete(self.repo, node);
+            self.restart(node)?;
         }
         Ok(())
     }
 
-    /// The node that has hung or panicked. Any other exit is no evidence against the node's code.
-    pub(super) fn diagnose(&self) -> Option<NodeFailure> {
+    /// Starts all nodes, and waits until they know each other. If `masters` is given, only that many of them
+    /// form a cluster.
+    pub(crate) fn start_all(&self, programs: &Programs, masters: Option<usize>) -> Result<(), Problem> {
+        let nodes = self.nodes();
+        self.start(&nodes)?;
+
+        let (members, replicas) = masters.map_or((&nodes[..], 1), |masters| (&nodes[..masters], 0));
+        if nodes[0].in_cluster {
+            self.create_cluster(programs, members, replicas)?;
+        }
+        let discovered = match masters {
+            Some(_) => cluster_members::make_cluster(self.repo, programs, members, replicas),
+            None => lifecycle::wait_for_discovery(self.repo, programs, members),
+        };
+        discovered.map_err(|error| Problem::at_startup(&error))
+    }
+
+    /// Starts a node with the files that it has, on its side of the partition.
+    pub(crate) fn restart(&self, node: &Node) -> Result<(), Problem> {
+        if is_interrupted() {
+            return Err(Problem::Interrupted);
+        }
+        let child = self.spawn(node).map_err(|error| {
+            // Another program may have taken a port while the node was down.
+            let taken = ports::taken(self.repo, &node.ports());
+            taken.map_or_else(|| Problem::at_startup(&error), Problem::Operation)
+        })?;
+        self.running
+            .borrow_mut()
+            .insert(node.number, Running { node: node.clone(), child, is_frozen: false });
+
+        let sides = self.plan().partition;
+        if sides.is_empty() { Ok(()) } else { self.partition(sides) }
+    }
+
+    fn spawn(&self, node: &Node) -> anyhow::Result<Child> {
+        let program = match self.servers {
+            Servers::Planned(programs) | Servers::Chosen(programs, _) => programs.of(node)?,
+            Servers::Real(program) => program,
+        };
+        let mut command = lifecycle::command(self.repo, program, node)?;
+        command.stdin(Stdio::null());
+        if let Servers::Chosen(_, choices) = self.servers {
+            command.env(CHOSEN, choices.join(","));
+        }
+        if self.lifetime == Lifetime::UntilDropped {
+            // The system closes this pipe even if the drill is killed.
+            command.env(EXIT_WITH_PARENT, "1").stdin(Stdio::piped());
+        }
+        lifecycle::spawn(self.repo, command, node)
+    }
+
+    /// Kills a node. Its files stay.
+    pub(crate) fn crash(&self, node: &Node) -> Result<(), Problem> {
+        self.check()?;
+        let running = self.running.borrow_mut().remove(&node.number);
+        let mut child = running.with_context(|| lifecycle::not_running(node))?.child;
+        child.kill().and_then(|()| child.wait()).with_context(|| format!("cannot kill {}", node.name))?;
+        let _ = fs::remove_file(pid_path(self.repo, &node.name));
+        Ok(())
+    }
+
+    /// Suspends a node, and returns its process ID. Its kernel still accepts connections and commands.
+    pub(crate) fn freeze(&self, node: &Node) -> Result<u32, Problem> {
+        self.signal(node, Signal::Stop)
+    }
+
+    pub(crate) fn resume(&self, node: &Node) -> Result<(), Problem> {
+        self.signal(node, Signal::Continue).map(drop)
+    }
+
+    fn signal(&self, node: &Node, signal: Signal) -> Result<u32, Problem> {
+        let mut all = self.running.borrow_mut();
+        let running = all.get_mut(&node.number).with_context(|| lifecycle::not_running(node))?;
+        process::signal(running.child.id(), signal)?;
+        running.is_frozen = signal == Signal::Stop;
+        Ok(running.child.id())
+    }
+
+    /// Replaces the partition with one between these groups of node numbers. Without groups, it heals.
+    pub(crate) fn partition(&self, sides: Vec<Vec<u16>>) -> Result<(), Problem> {
+        let mut plan = self.plan.borrow_mut();
+        plan.partition = sides;
+        plan.save(self.repo)?;
+        Ok(partition::apply(&self.running(), &plan.partition).map(drop)?)
+    }
+
+    /// Fails after Ctrl-C, and if a process has hung, has panicked, or has exited without being crashed.
+    pub(crate) fn check(&self) -> Result<(), Problem> {
+        if is_interrupted() {
+            return Err(Problem::Interrupted);
+        }
+        if let Some(failure) = self.watchdog.failure() {
+            return Err(Problem::NodeFailed(failure));
+        }
+        for Running { node, child, .. } in self.running.borrow_mut().values_mut() {
+            if matches!(child.try_wait(), Ok(Some(_))) {
+                return Err(Problem::Ended(node.name.clone(), log_tail(&log_path(self.repo, node))));
+            }
+        }
+        Ok(())
+    }
+
+    /// The process that has hung or panicked, once each node has had its time to answer. That takes the place
+    /// of any other result, because it causes timeouts and exits.
+    pub(crate) fn diagnose(&self) -> Option<NodeFailure> {
         self.watchdog.diagnose()
     }
 
-    /// The learner's exercises that have run in the nodes. For a node that no longer answers, its log names
-    /// some of them.
-    pub(super) fn calls(&self) -> Vec<ExerciseId> {
-        let nodes = self.running();
-        let counted = nodes.iter().flat_map(exercise_calls::calls).map(|(exercise, _)| exercise);
-        let credits = exercise_calls::logged(&self.setup.repo, &nodes);
-        counted.chain(credits.iter().flat_map(Credit::exercises)).collect()
+    /// Stops the nodes, and deletes their data.
+    pub(crate) fn stop(&self) {
+        lifecycle::stop_all(self.repo, |_| ());
+        self.running.borrow_mut().clear();
     }
 }
 
 impl Drop for Testbed<'_> {
     fn drop(&mut self) {
-        if self.setup.is_kept {
+        if self.lifetime == Lifetime::UntilStopped {
             return;
         }
-        action_log::record(&self.setup.repo, "down", [""; 0]);
+        action_log::record(self.repo, "down", [""; 0]);
         // All are killed before the first wait, so that no node has time to log the others' end.
-        self.children.values_mut().for_each(|child| drop(child.kill()));
-        self.children.values_mut().for_each(|child| drop(child.wait()));
-        self.setup.plan.nodes().iter().for_each(|node| storage::delete(&self.setup.repo, node));
+        let running = self.running.get_mut();
+        running.values_mut().for_each(|running| drop(running.child.kill()));
+        running.values_mut().for_each(|running| drop(running.child.wait()));
+        self.nodes().iter().for_each(|node| storage::delete(self.repo, node));
     }
 }

@@ -12,9 +12,10 @@ pub const TEST_FOLDER: &str = "WORKBOOK_NODES";
 /// The name of a scratch folder in `target`, without its number.
 pub(crate) const SCRATCH_PREFIX: &str = "scratch-";
 
-/// The folders, in the nodes' folder, in which a drill runs its experiments and its clients.
+/// The folder, in the nodes' folder, in which a drill runs its experiments.
 pub const EXPERIMENTS_FOLDER: &str = "experiments";
 
+/// The folder, in the nodes' folder, in which a drill runs its clients.
 pub const CLIENTS_FOLDER: &str = "clients";
 
 /// The folder for logs, PID files and the nodes' data.
@@ -23,6 +24,7 @@ pub fn nodes_folder(repo: &Repo) -> PathBuf {
     chosen.map_or_else(|| repo.path("target").join("cluster"), |folder| repo.path(folder))
 }
 
+/// A node's log, which is its standard output.
 pub fn log_path(repo: &Repo, node: &Node) -> PathBuf {
     nodes_folder(repo).join(format!("{}.log", node.name))
 }

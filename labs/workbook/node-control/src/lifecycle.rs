@@ -8,19 +8,20 @@ use std::fs::{self, File};
 use std::io::Write;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
+use std::time::Duration;
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, bail, ensure};
 use repository::repo::Repo;
 use terminal::say;
 
 use crate::client;
-use crate::discovery::pid_files::{orphans, pid_path, running, started, write_pid_file};
+use crate::discovery::pid_files::{orphans, pid_path, running, write_pid_file};
 use crate::folders::{log_path, nodes_folder};
 use crate::logs::action_log;
 use crate::process::{self, Candidate, Signal, log_tail};
 use crate::programs::{Programs, mine};
 use crate::topology::{Node, Plan, watchers_and_data};
-use crate::wait::{READY_TRIES, pause, wait_until};
+use crate::wait::{EXIT_LIMIT, START_LIMIT, wait_until};
 
 /// The command that starts a node, with its own log and working directory.
 pub fn command(repo: &Repo, program: &Path, node: &Node) -> Result<Command> {
@@ -54,25 +55,29 @@ pub fn command(repo: &Repo, program: &Path, node: &Node) -> Result<Command> {
 }
 
 /// Waits until the node answers and, if it is a replica, has synchronised. Errors include the end of its log.
-pub fn wait_until_ready(repo: &Repo, node: &Node, child: &mut Child) -> Result<()> {
-    // On a busy machine a new process may need many seconds for its first answer.
-    for attempt in 0..4 * READY_TRIES {
-        if let Ok(Some(status)) = child.try_wait() {
-            bail!("{} exited during startup ({status}).\n{}", node.name, log_tail(&log_path(repo, node)));
-        }
-        let question = if node.watches.is_some() { "INFO sentinel" } else { "INFO replication" };
-        match client::ask(node.port, question) {
-            Ok(info) if client::field(&info, "master_link_status").is_none_or(|link| link == "up") => {
-                return Ok(());
+pub(crate) fn wait_until_ready(repo: &Repo, node: &Node, child: &mut Child) -> Result<()> {
+    /// The node itself is running. After this time, we stop waiting for its master, which may be down.
+    const SYNC_LIMIT: Duration = Duration::from_secs(5);
+    let question = if node.watches.is_some() { "INFO sentinel" } else { "INFO replication" };
+    let mut is_settled = |needs_link: bool| {
+        let is_ready = || match client::ask(node.port, question) {
+            Ok(info) => {
+                !needs_link || client::field(&info, "master_link_status").is_none_or(|link| link == "up")
             }
-            // The node itself is running. Stop waiting for its master, which may be down.
-            Ok(_) if attempt > 2 * READY_TRIES / 3 => return Ok(()),
             // The node is running, but does not tell us more, for example because it requires a password.
-            Err(error) if client::is_error_reply(&error) => return Ok(()),
-            Ok(_) | Err(_) => pause(),
-        }
+            Err(error) => client::is_error_reply(&error),
+        };
+        matches!(child.try_wait(), Ok(Some(_))) || is_ready()
+    };
+    let is_settled = wait_until(SYNC_LIMIT, || is_settled(true))
+        || wait_until(START_LIMIT - SYNC_LIMIT, || is_settled(false));
+
+    let tail = || log_tail(&log_path(repo, node));
+    if let Ok(Some(status)) = child.try_wait() {
+        bail!("{} exited during startup ({status}).\n{}", node.name, tail());
     }
-    bail!("{} does not answer on port {}.\n{}", node.name, node.port, log_tail(&log_path(repo, node)))
+    ensure!(is_settled, "{} does not answer on port {}.\n{}", node.name, node.port, tail());
+    Ok(())
 }
 
 /// Deletes the logs of earlier nodes with the same names, and begins a new journal.
@@ -84,17 +89,25 @@ pub fn forget_logs(repo: &Repo, nodes: &[Node]) {
 }
 
 /// Starts a node that keeps running after this command, and waits until it is ready.
-pub fn start(repo: &Repo, program: &Path, node: &Node) -> Result<()> {
-    let mut child = process::detach(&mut command(repo, program, node)?)
-        .stdin(Stdio::null())
-        .spawn()
-        .with_context(|| format!("cannot start {}", program.display()))?;
-    write_pid_file(repo, node, child.id())?;
-    wait_until_ready(repo, node, &mut child).inspect_err(|_| {
+pub(crate) fn start(repo: &Repo, program: &Path, node: &Node) -> Result<()> {
+    let mut command = command(repo, program, node)?;
+    command.stdin(Stdio::null());
+    spawn(repo, command, node).map(drop)
+}
+
+/// Runs a node's [`command`], and waits until the node is ready. Kills it if that fails.
+pub fn spawn(repo: &Repo, mut command: Command, node: &Node) -> Result<Child> {
+    let spawned = process::detach(&mut command).spawn();
+    let mut child = spawned.with_context(|| format!("cannot start {}", command.get_program().display()))?;
+    if let Err(error) =
+        write_pid_file(repo, node, child.id()).and_then(|()| wait_until_ready(repo, node, &mut child))
+    {
         let _ = child.kill();
         let _ = child.wait();
         let _ = fs::remove_file(pid_path(repo, &node.name));
-    })
+        return Err(error);
+    }
+    Ok(child)
 }
 
 /// Waits until nodes that have just been started know each other.
@@ -162,34 +175,29 @@ fn stop(repo: &Repo, node: &Node, pid: u32, is_listening: bool) -> Result<()> {
     if is_listening {
         let _ = client::ask(node.port, "SHUTDOWN NOSAVE NOW");
     }
-    if !wait_for_exit(repo, node, pid, if is_listening { 40 } else { 0 }) {
+    if !wait_for_exit(repo, node, pid, if is_listening { EXIT_LIMIT } else { Duration::ZERO }) {
         process::signal(pid, Signal::Kill)?;
-        wait_for_exit(repo, node, pid, 40);
+        wait_for_exit(repo, node, pid, EXIT_LIMIT);
     }
     Ok(())
 }
 
-/// Waits at most `pauses` poll intervals for a process to exit. Returns whether it did.
-fn wait_for_exit(repo: &Repo, node: &Node, pid: u32, pauses: u32) -> bool {
-    wait_until(pauses, || {
+/// Waits for a process to exit. Returns whether it did.
+fn wait_for_exit(repo: &Repo, node: &Node, pid: u32, limit: Duration) -> bool {
+    wait_until(limit, || {
         process::has_exited(pid).unwrap_or_else(|| !process::is_ours(pid, &log_path(repo, node)))
     })
 }
 
-/// Kills a node that the workbook has started, and returns its process ID.
-pub fn crash(repo: &Repo, node: &Node) -> Result<u32> {
-    let pid = started(repo, node).with_context(|| not_running(node))?;
-    crash_process(repo, node, pid).map(|()| pid)
-}
-
+/// The error for a node that has no process.
 pub fn not_running(node: &Node) -> String {
     format!("{} is not running, or is not one of this workbook's processes", node.name)
 }
 
-/// Like [`crash`], for the process that the caller has found.
-pub(crate) fn crash_process(repo: &Repo, node: &Node, pid: u32) -> Result<()> {
+/// Kills a node's process, and waits until it has exited.
+pub(crate) fn crash(repo: &Repo, node: &Node, pid: u32) -> Result<()> {
     process::signal(pid, Signal::Kill)?;
-    wait_for_exit(repo, node, pid, 40);
+    wait_for_exit(repo, node, pid, EXIT_LIMIT);
     let _ = fs::remove_file(pid_path(repo, &node.name));
     Ok(())
 }

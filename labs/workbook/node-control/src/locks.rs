@@ -5,6 +5,7 @@
 
 use std::fs::{self, File, TryLockError};
 use std::path::Path;
+use std::time::Duration;
 
 use anyhow::{Context, Result};
 use repository::repo::Repo;
@@ -57,7 +58,8 @@ fn try_acquire(file: &File) -> bool {
 
 /// Waits for the lock. If that takes a noticeable time, says what its holder is doing.
 fn acquire(file: File, activity: &str) -> File {
-    if !wait_until(10, || try_acquire(&file)) {
+    const NOTICEABLE: Duration = Duration::from_millis(500);
+    if !wait_until(NOTICEABLE, || try_acquire(&file)) {
         say!("  Waiting for another `cargo workbook` command, which is {activity} …");
         let _ = file.lock();
     }

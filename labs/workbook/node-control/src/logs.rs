@@ -186,7 +186,8 @@ impl Follower {
     /// Lines wait for this many milliseconds, because a later line may complete their row.
     const DELAY: i64 = 400;
 
-    pub fn new() -> Follower {
+    /// Follows the lines that are logged from now on.
+    pub fn from_now() -> Follower {
         Follower { began: log_reader::now(), seen: Seen::default(), account: None, length: 0 }
     }
 

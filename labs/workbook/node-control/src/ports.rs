@@ -7,6 +7,7 @@ mod holders;
 
 use std::collections::BTreeSet;
 use std::net::TcpListener;
+use std::time::Duration;
 
 use anyhow::{Result, bail};
 use repository::repo::Repo;
@@ -25,8 +26,8 @@ const SPARE_PORT: u16 = 7400;
 /// How many alternative ports to try: in steps of 1 for the book, and of 10 for the nodes.
 const TRIES: u16 = 50;
 
-/// How many poll intervals to wait for ports, because a process that has just exited may still hold them.
-pub(crate) const RELEASE_POLLS: u32 = 4;
+/// How long to wait for ports, because a process that has just exited may still hold them.
+pub(crate) const RELEASE_LIMIT: Duration = Duration::from_millis(200);
 
 /// Whether a node can use a port.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -55,7 +56,7 @@ fn is_free(port: u16) -> bool {
 /// Those of the ports that are taken, in ascending order.
 fn in_use(ports: &[u16]) -> Vec<u16> {
     let mut ports = BTreeSet::from_iter(ports.iter().copied());
-    wait_until(RELEASE_POLLS, || {
+    wait_until(RELEASE_LIMIT, || {
         ports.retain(|port| !is_free(*port));
         ports.is_empty()
     });

@@ -101,6 +101,7 @@ impl Shape {
         if self == Shape::Cluster { 6 } else { 0 }
     }
 
+    /// The shape's name in a sentence, after "a".
     pub fn label(self) -> &'static str {
         match self {
             Shape::Pair => "pair",

@@ -15,10 +15,11 @@ pub const ROUTE: [ExerciseId; 5] =
 /// The exercise that step 7 breaks on purpose.
 pub const TO_BREAK: ExerciseId = ExerciseId::new(5, 2);
 
-/// The IDs of steps 6 and 7 in `progress.toml`. They are stored like exercises, because earlier releases keep
+/// The ID of step 6 in `progress.toml`. It is stored like an exercise, because earlier releases keep
 /// an unknown exercise, but treat an unknown key as damage.
 pub const CAPSTONE: &str = "evening-capstone";
 
+/// The ID of step 7, which is stored like [`CAPSTONE`].
 pub const EXPERIMENT: &str = "evening-experiment";
 
 /// Records a passed `drill all`. It is step 6 only if it ran with all of the route's answers.
@@ -48,6 +49,7 @@ pub fn ids_in(lab: &Lab) -> Vec<ExerciseId> {
     ROUTE.into_iter().filter(|id| id.lab == lab.id).collect()
 }
 
+/// Whether the evening includes this exercise.
 pub fn is_on_route(id: ExerciseId) -> bool {
     ROUTE.contains(&id)
 }

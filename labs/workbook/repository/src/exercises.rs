@@ -18,6 +18,7 @@ pub fn load(repo: &Repo, lab: &Lab) -> Result<Vec<Exercise>> {
     Ok(exercises)
 }
 
+/// The design task of a lab, if it has one.
 pub fn task(repo: &Repo, lab: &Lab) -> Result<Option<Exercise>> {
     Ok(load_all(repo, lab)?.into_iter().find(|exercise| exercise.world.is_some()))
 }

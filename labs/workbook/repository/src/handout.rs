@@ -50,6 +50,7 @@ impl Handout {
         Handout { key: key_text.map(checksum) }
     }
 
+    /// The contents of `handout.toml`.
     pub fn text(&self) -> Result<String> {
         let body = toml::to_string(self).context("cannot store the key")?;
         Ok(format!("{HEAD}{body}"))

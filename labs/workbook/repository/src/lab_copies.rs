@@ -24,8 +24,11 @@ const NODES: &str = "mine";
 /// The purpose of a set of copies. Cargo keeps a separate build for each.
 #[derive(Clone, Copy)]
 pub enum Purpose {
+    /// Nodes with the learner's code, or without a promise.
     Nodes,
+    /// Suites that run the known mistakes.
     Mistakes,
+    /// Suites that run mutants.
     Mutants,
 }
 

@@ -11,8 +11,9 @@ use crate::exercise_id::ExerciseId;
 /// A lab, or one of its exercises.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LabName {
+    /// The lab's number.
     pub lab: u32,
-    pub exercise: Option<u32>,
+    exercise: Option<u32>,
 }
 
 impl LabName {

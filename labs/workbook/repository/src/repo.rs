@@ -14,6 +14,7 @@ use terminal::Folder;
 pub struct Repo {
     /// The directory with the workspace's `Cargo.toml`.
     pub root: PathBuf,
+    /// In the order of their numbers.
     pub labs: Vec<Lab>,
     /// The folder of the nodes' logs and data, if it is not the usual one.
     pub nodes_folder: Option<PathBuf>,
@@ -32,6 +33,7 @@ impl Repo {
         Repo::open(root)
     }
 
+    /// Opens the workbook whose `Cargo.toml` is in `root`.
     pub fn open(root: &Path) -> Result<Repo> {
         Ok(Repo { root: root.to_path_buf(), labs: lessons::labs::load(root)?, nodes_folder: None })
     }

@@ -15,7 +15,9 @@ use flate2::write::GzEncoder;
 /// A file's contents, and whether it is executable.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct File {
+    /// The contents.
     pub bytes: Vec<u8>,
+    /// Whether it is a script that can be run.
     pub executable: bool,
 }
 
@@ -112,6 +114,7 @@ impl FileTree {
 }
 
 impl File {
+    /// Writes the file, and creates its folder.
     pub fn write(&self, path: &Path) -> Result<()> {
         let context = || format!("cannot write {}", path.display());
         if let Some(parent) = path.parent() {

@@ -16,7 +16,7 @@ pub mod git;
 mod line_merge;
 mod merge;
 mod new;
-pub(crate) mod newest_release;
+mod newest_release;
 pub mod plan;
 pub mod releases;
 pub mod sealing;

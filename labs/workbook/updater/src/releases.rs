@@ -19,10 +19,11 @@ const LIST: &str = "tests/releases/releases.toml";
 /// The file in a release's record that has the checksums of all its files.
 const SUMS: &str = "sums";
 
-/// `releases.toml`, the oldest release first.
+/// The contents of `releases.toml`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Releases {
+    /// The oldest comes first.
     #[serde(default, rename = "release")]
     pub all: Vec<Release>,
 }
@@ -99,6 +100,7 @@ impl FileTree {
 }
 
 impl File {
+    /// A file that is not executable.
     pub fn text(text: String) -> File {
         File { bytes: text.into_bytes(), executable: false }
     }

@@ -34,8 +34,11 @@ type Changes = BTreeMap<PathBuf, Option<String>>;
 /// Statistics for the summary.
 #[derive(Default)]
 pub struct Count {
+    /// The files that were written.
     pub files: usize,
+    /// The bodies that were sealed.
     pub sealed: usize,
+    /// The known mistakes whose code was removed.
     pub removed: usize,
 }
 

@@ -6,22 +6,32 @@ use colored::Colorize;
 use repository::exercise_id;
 use repository::exercises::Exercise;
 
-use crate::node_failure::{Cause, NodeFailure};
-use crate::promises::{self, Target};
-use crate::record::Record;
-use crate::report::{losses, paragraph, writes};
+use crate::experiments::{self, TestedPromise};
+use crate::incidents::record::Record;
+use crate::incidents::report::{losses, paragraph, writes};
+use crate::narration::no_verdict;
+use crate::testbed::node_failure::{Cause, NodeFailure};
 
 const SKIPPED: &str = "\n  The clean incidents were skipped, because an experiment had already failed.";
 
-/// `failing` has the learner's exercises that fail their tests, and `logs` is the folder of the stages' logs.
-pub(crate) fn render(records: &[Record], targets: &[Target], failing: &[&Exercise], logs: &Path) -> String {
-    losses(records) + &verdict(records, targets, failing, logs)
+/// `failing` has the learner's exercises that fail their tests, and `logs` is the folder of the schedules'
+/// logs.
+pub(crate) fn render(
+    records: &[Record],
+    promises: &[TestedPromise],
+    failing: &[&Exercise],
+    logs: &Path,
+) -> String {
+    losses(records) + &verdict(records, promises, failing, logs)
 }
 
-fn verdict(records: &[Record], targets: &[Target], failing: &[&Exercise], logs: &Path) -> String {
+fn verdict(records: &[Record], promises: &[TestedPromise], failing: &[&Exercise], logs: &Path) -> String {
     // Lab 11 states no promises.
-    let tally =
-        if targets.is_empty() { String::new() } else { format!(" {}.", promises::report::tally(targets)) };
+    let tally = if promises.is_empty() {
+        String::new()
+    } else {
+        format!(" {}.", experiments::report::tally(promises))
+    };
     let failed = Vec::from_iter(records.iter().filter(|record| !record.passes()));
     if !failed.is_empty() {
         let mut text: String = failed.iter().map(|record| failure(record)).collect();
@@ -30,8 +40,8 @@ fn verdict(records: &[Record], targets: &[Target], failing: &[&Exercise], logs: 
         return format!("{text}\n  Logs: {}\n\n  The drill has failed.{tally}", logs.display());
     }
 
-    if targets.iter().any(Target::is_broken) {
-        let failure = targets.iter().find_map(Target::node_failure);
+    if promises.iter().any(TestedPromise::is_broken) {
+        let failure = promises.iter().find_map(TestedPromise::node_failure);
         let label = failure.map_or("Broken promise.", NodeFailure::headline);
         let skipped = if records.is_empty() { SKIPPED } else { "" };
         return format!("{skipped}\n  {}{tally}{}", label.red().bold(), failing_tests("Also,", failing));
@@ -62,21 +72,21 @@ fn failing_tests(conjunction: &str, failing: &[&Exercise]) -> String {
 fn failure(record: &Record) -> String {
     let shape = record.shape.label();
     if let Some(problem) = &record.problem {
-        let phase = record.phases.last().map_or("", |phase| &phase.title);
+        let incident = record.incidents.last().map_or("", |incident| &incident.title);
         if record.is_inconclusive() {
-            return no_verdict(phase, &problem.to_string());
+            return no_verdict(incident, &problem.to_string());
         }
         return format!(
-            "\n  {} The {shape} failed at \"{phase}\".\n  {problem}\n{}",
+            "\n  {} The {shape} failed at \"{incident}\".\n  {problem}\n{}",
             "Not recovered.".red().bold(),
             record.final_state
         );
     }
-    let account = record.account.clone().unwrap_or_default();
+    let read_back = record.read_back.clone().unwrap_or_default();
     let faults = [
         (record.forbidden_losses(), "acknowledged and lost, although no failover explains it"),
-        (account.unexpected, "refused or never sent, but stored"),
-        (account.misordered, "stored twice, or out of order"),
+        (read_back.unexpected, "refused or never sent, but stored"),
+        (read_back.misordered, "stored twice, or out of order"),
     ];
     let line = |(count, what): &(usize, &str)| format!("    {} {what}\n", writes(*count));
     let lines: String = faults.iter().filter(|(count, _)| *count > 0).map(line).collect();
@@ -86,16 +96,7 @@ fn failure(record: &Record) -> String {
     )
 }
 
-/// Takes the place of the verdict if the drill itself has failed in this step.
-pub(crate) fn no_verdict(step: &str, error: &str) -> String {
-    format!(
-        "\n  {} The drill itself failed at \"{step}\":\n  {}\n\n  This says nothing about your code.\n",
-        "No verdict.".yellow().bold(),
-        error.trim_end()
-    )
-}
-
-/// After a failed stage, lists the exercises that fail their tests as likely causes. Those that ran in its
+/// After a failed schedule, lists the exercises that fail their tests as likely causes. Those that ran in its
 /// nodes come first, and among them those of the highest lab.
 fn suspects(failing: &[&Exercise], record: &Record) -> String {
     let mut failing =
@@ -126,7 +127,7 @@ mod tests {
     use repository::exercise_id::ExerciseId;
 
     use super::*;
-    use crate::health::Problem;
+    use crate::testbed::Problem;
 
     fn text(record: Record, failing: &[&Exercise]) -> String {
         terminal::plain(&render(&[record], &[], failing, Path::new("logs")))
@@ -136,7 +137,7 @@ mod tests {
     fn a_failed_drill_reports_the_cause() {
         let lost = text(Record::example(&[1]), &[]);
         assert!(lost.contains("Broken promise.") && lost.contains("1 write acknowledged and lost"), "{lost}");
-        let stuck = Record { problem: Some(Problem::NoSuccessor), account: None, ..Record::example(&[]) };
+        let stuck = Record { problem: Some(Problem::NoSuccessor), read_back: None, ..Record::example(&[]) };
         let stuck = text(stuck, &[]);
         assert!(
             stuck.contains("failed at \"master crashes\".\n  No replica has replaced the master.\n"),

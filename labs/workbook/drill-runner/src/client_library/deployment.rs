@@ -3,18 +3,20 @@
 //! All keys have one hash tag, so a cluster has only one master that matters: node-0. No master is replaced
 //! unless a fault asks for it, because a failover on a busy machine would otherwise change the result.
 
-use anyhow::{Context, Result, anyhow, ensure};
+use std::time::Duration;
+
+use anyhow::{Context, Result, ensure};
 use clap::ValueEnum;
 use core_types::Frame;
 use node_control::client::{self, Reply};
 use node_control::lifecycle::sentinels::WATCHED;
 use node_control::process::{self, Signal};
 use node_control::topology::{self, Node, Plan};
-use node_control::wait::wait_until;
 
 use super::tcp_proxy::{Action, TcpProxy};
-use crate::program_testbed::sharding::{create_cluster, set_node_timeout};
-use crate::program_testbed::{DrillError, Testbed, address, ask, execute, info};
+use crate::scenario::sharding::{create_cluster, set_node_timeout};
+use crate::scenario::{Scenario, address, ask, execute, info};
+use crate::testbed::{Problem, Testbed};
 
 /// The beginning of every key. Its slot is 105.
 pub(super) const TAG: &str = "{orders}";
@@ -23,8 +25,8 @@ pub(super) const TAG: &str = "{orders}";
 const SHORT_TIMEOUT: u32 = 2000;
 const LONG_TIMEOUT: u32 = 60_000;
 
-/// How many poll intervals a planned failover gets. A cluster gives one up after five seconds.
-const HANDOVER_POLLS: u32 = 140;
+/// How long a planned failover gets. A cluster gives one up after five seconds.
+const HANDOVER_LIMIT: Duration = Duration::from_secs(7);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(super) enum Shape {
@@ -45,7 +47,7 @@ impl Shape {
         }
     }
 
-    fn of_plan(self) -> topology::Shape {
+    pub(super) fn of_plan(self) -> topology::Shape {
         match self {
             Shape::Sentinel => topology::Shape::Sentinel,
             Shape::Cluster => topology::Shape::Cluster,
@@ -70,46 +72,46 @@ fn has_role(node: &Node, expected: &str) -> bool {
     info(node, "replication", "role").is_ok_and(|role| role == expected)
 }
 
-pub(super) struct Deployment {
+pub(super) struct Deployment<'a> {
+    testbed: &'a Testbed<'a>,
     shape: Shape,
     /// The first one begins as the master.
     pub(super) nodes: Vec<Node>,
     proxy: Option<TcpProxy>,
-    /// The ports of the nodes that are dead or frozen.
-    down: Vec<u16>,
 }
 
-impl Deployment {
+impl<'a> Deployment<'a> {
     /// Starts the nodes, and waits until they are healthy. An endpoint is always a relay.
-    pub(super) fn start(testbed: &mut Testbed<'_>, shape: Shape, needs_relay: bool) -> Result<Deployment> {
-        let nodes = testbed.plan(shape.of_plan())?;
+    pub(super) fn start(scenario: &Scenario<'a>, shape: Shape, needs_relay: bool) -> Result<Self> {
+        let testbed = scenario.testbed;
+        let nodes = testbed.nodes();
         let spare = behind_relay(&nodes);
         let (master, relay_port) = match shape {
             Shape::Endpoint => (nodes[0].clone(), Some(spare.port)),
             _ if needs_relay => (spare, Some(nodes[0].port)),
             _ => (nodes[0].clone(), None),
         };
-        testbed.start_nodes(std::slice::from_ref(&master))?;
+        testbed.start(std::slice::from_ref(&master))?;
         let proxy = relay_port.map(|port| TcpProxy::start(port, master.port)).transpose()?;
-        let deployment = Deployment { shape, nodes, proxy, down: Vec::new() };
+        let deployment = Deployment { testbed, shape, nodes, proxy };
         let nodes = &deployment.nodes;
         match shape {
             Shape::Sentinel => {
-                testbed.start_nodes(&nodes[1..3])?;
+                testbed.start(&nodes[1..3])?;
                 // The sentinels must choose the same successor as a planned failover does.
                 execute(&nodes[2], "CONFIG SET replica-priority 0")?;
-                testbed.start_nodes(deployment.seeds())?;
+                testbed.start(deployment.seeds())?;
                 deployment.set_down_after(LONG_TIMEOUT)?;
-                testbed.wait_until_healthy(nodes)?;
+                scenario.wait_until_healthy(nodes)?;
             }
             Shape::Cluster => {
                 execute(&master, &format!("CONFIG SET cluster-announce-port {}", nodes[0].port))?;
-                testbed.start_nodes(&nodes[1..])?;
-                create_cluster(testbed, nodes)?;
+                testbed.start(&nodes[1..])?;
+                create_cluster(scenario, nodes)?;
             }
             Shape::Endpoint => {
-                testbed.start_nodes(&nodes[1..])?;
-                testbed.wait_until_healthy(nodes)?;
+                testbed.start(&nodes[1..])?;
+                scenario.wait_until_healthy(nodes)?;
             }
         }
         Ok(deployment)
@@ -138,21 +140,21 @@ impl Deployment {
         }
     }
 
-    pub(super) fn start_program(&self, testbed: &mut Testbed<'_>) -> Result<()> {
+    pub(super) fn start_program(&self, scenario: &mut Scenario<'_>) -> Result<()> {
         let seeds = Vec::from_iter(self.seeds().iter().map(address)).join(",");
         let (option, addresses) = match self.shape {
             Shape::Sentinel => ("--sentinel", seeds),
             Shape::Cluster => ("--node", seeds),
             Shape::Endpoint => ("--endpoint", format!("127.0.0.1:{}", self.proxy().port)),
         };
-        testbed.start_program(&[[option, &addresses]])
+        scenario.start_program(&[[option, &addresses]])
     }
 
     /// Sets a key, and waits until the master's replicas have it, because the program may read from them.
-    pub(super) fn store(&self, testbed: &mut Testbed<'_>, key: &str, value: &str) -> Result<()> {
+    pub(super) fn store(&self, scenario: &Scenario<'_>, key: &str, value: &str) -> Result<()> {
         let replicas = if self.shape == Shape::Sentinel { 2 } else { 1 };
         let commands = [format!("SET {key} {value}"), format!("WAIT {replicas} 500")];
-        testbed.wait(|_| {
+        scenario.wait(|| {
             let count = client::request(self.nodes[0].port, &commands.each_ref().map(String::as_str))?;
             let is_complete = count.0 == Frame::Integer(replicas);
             ensure!(is_complete, "the master answers `{}` with `{count}`", commands[1]);
@@ -182,40 +184,26 @@ impl Deployment {
         self.running(self.seeds()).try_for_each(|sentinel| execute(sentinel, &command).map(drop))
     }
 
-    pub(super) fn crash(&mut self, testbed: &Testbed<'_>, node: &Node) -> Result<()> {
-        self.down.push(node.port);
+    pub(super) fn crash(&mut self, node: &Node) -> Result<()> {
         // The relay goes first, because a client reconnects as soon as the master's connections close.
         if let Some(proxy) = self.proxy.as_mut().filter(|proxy| proxy.master_port() == node.port) {
             proxy.refuse()?;
         }
-        testbed.crash(node)
-    }
-
-    /// Stops a node's process. Its kernel still accepts connections and receives commands.
-    pub(super) fn freeze(&mut self, testbed: &Testbed<'_>, node: &Node) -> Result<()> {
-        self.down.push(node.port);
-        testbed.signal(node, Signal::Stop)
+        Ok(self.testbed.crash(node)?)
     }
 
     /// Freezes the master until the write of `key` times out. A longer stall would hide a retry, because the
     /// retry's new connection would time out in its handshake.
-    pub(super) fn stall_master(&mut self, testbed: &Testbed<'_>, key: String) -> Result<()> {
-        let master = self.nodes[0].clone();
-        let pid = testbed.pid(&master)?;
-        // A short timeout cannot wait for the drill's next poll. If this fails, so does `resume_master`.
+    pub(super) fn stall_master(&self, key: String) -> Result<()> {
+        let pid = self.testbed.freeze(&self.nodes[0])?;
+        // A short timeout cannot wait for the drill's next poll, at which the testbed resumes the master too.
         let resume = move || drop(process::signal(pid, Signal::Continue));
         self.proxy().watch(key, Action::OnTimeout(Box::new(resume)));
-        self.freeze(testbed, &master)
-    }
-
-    /// Ends a stall, whether or not the relay has resumed the process already.
-    pub(super) fn resume_master(&mut self, testbed: &Testbed<'_>) -> Result<()> {
-        self.down.clear();
-        testbed.signal(&self.nodes[0], Signal::Continue)
+        Ok(())
     }
 
     /// Swaps the roles of the master and its replica, without closing the clients' connections.
-    pub(super) fn hand_over(&self, testbed: &mut Testbed<'_>) -> Result<()> {
+    pub(super) fn hand_over(&self, scenario: &Scenario<'_>) -> Result<()> {
         let (master, successor) = (&self.nodes[0], self.successor());
         let (receiver, command) = match self.shape {
             Shape::Sentinel | Shape::Endpoint => {
@@ -223,19 +211,18 @@ impl Deployment {
             }
             Shape::Cluster => (successor, "CLUSTER FAILOVER".into()),
         };
-        testbed.wait(|_| {
+        scenario.wait(|| {
             let reply = ask(receiver, &command)?;
+            let no_effect =
+                || Problem::Operation(format!("`{command}` has no effect. Its reply is `{reply}`"));
             let is_done = || has_role(successor, "master") && has_role(master, "slave");
-            if wait_until(HANDOVER_POLLS, is_done) {
-                return Ok(());
-            }
-            Err(anyhow!("`{command}` has no effect. Its reply is `{reply}`").context(DrillError::Inject))
+            Ok(self.testbed.wait(HANDOVER_LIMIT, || is_done().then_some(()).ok_or_else(no_effect))?)
         })?;
         match self.shape {
             // A sentinel disconnects the clients of a node that it reconfigures. The old master already
             // follows the new one, so this only makes the sentinels announce the change.
             Shape::Sentinel => {
-                testbed.wait_for_reply(&self.seeds()[0], &format!("SENTINEL FAILOVER {WATCHED}"), "OK")?;
+                scenario.wait_for_reply(&self.seeds()[0], &format!("SENTINEL FAILOVER {WATCHED}"), "OK")?;
             }
             Shape::Cluster => {}
             Shape::Endpoint => self.proxy().switch_to(successor.port),
@@ -243,8 +230,8 @@ impl Deployment {
         Ok(())
     }
 
-    fn running<'a>(&self, nodes: &'a [Node]) -> impl Iterator<Item = &'a Node> {
-        nodes.iter().filter(|node| !self.down.contains(&node.port))
+    fn running<'n>(&self, nodes: &'n [Node]) -> impl Iterator<Item = &'n Node> {
+        nodes.iter().filter(|node| self.testbed.is_working(node))
     }
 
     /// The running master to which all sentinels, all cluster nodes, or the endpoint send a client for `key`.

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, bail, ensure};
 use core_types::Frame;
 use node_control::client;
-use node_control::wait::{now, pause};
+use node_control::wait::{now, sleep};
 use terminal::say;
 
 use super::deployment::{Deployment, Shape, TAG};
@@ -14,10 +14,9 @@ use super::fault::Fault;
 use super::ledger::{Ledger, Outcome};
 use super::report::{Failure, RECOVERY_LIMIT, Row, quote};
 use super::tcp_proxy::Action;
-use crate::driver::SENTINEL_LIMIT;
-use crate::is_interrupted;
-use crate::program_testbed::sharding::Migration;
-use crate::program_testbed::{Testbed, execute};
+use crate::scenario::sharding::Migration;
+use crate::scenario::{Scenario, execute};
+use crate::testbed::SENTINEL_LIMIT;
 
 /// Longer than the 5 s and 10 s that many libraries use as their timeout.
 const MAX_STALL: Duration = Duration::from_secs(12);
@@ -38,14 +37,19 @@ const START_LIMIT: Duration = Duration::from_secs(180);
 /// How long the program may report errors while the nodes are healthy.
 const HEALTHY_LIMIT: Duration = Duration::from_secs(10);
 
+/// The time between a reply and the next command.
+const REQUEST_INTERVAL: Duration = Duration::from_millis(50);
+
+const NOT_RECOVERED: &str = "the servers have not recovered, which is not your program's fault";
+
 /// The program has recovered when this many writes in a row succeed.
 const STREAK: usize = 5;
 
 /// Returns an error if the fault says nothing about the program, for example because that does not start.
-pub(super) fn play(testbed: &mut Testbed<'_>, shape: Shape, fault: Fault) -> Result<Row> {
-    let mut trial = Trial {
-        deployment: Deployment::start(testbed, shape, matches!(fault, Fault::LostReply | Fault::Stall))?,
-        testbed,
+pub(super) fn play(scenario: &mut Scenario<'_>, shape: Shape, fault: Fault) -> Result<Row> {
+    let mut incident = Incident {
+        deployment: Deployment::start(scenario, shape, matches!(fault, Fault::LostReply | Fault::Stall))?,
+        scenario,
         fault,
         probe_key: format!("{TAG}:drill"),
         // A number that fits in 31 bits survives any conversion that the program applies to counters.
@@ -57,17 +61,17 @@ pub(super) fn play(testbed: &mut Testbed<'_>, shape: Shape, fault: Fault) -> Res
         errors: 0,
         servers_needed: None,
     };
-    trial.warm_up()?;
-    let recovery = match trial.inject() {
+    incident.warm_up()?;
+    let recovery = match incident.inject() {
         Ok(duration) => Ok(duration),
         Err(error) => Err(error.downcast::<Failure>()?),
     };
-    trial.finish(recovery)
+    incident.finish(recovery)
 }
 
-struct Trial<'a, 'b> {
-    testbed: &'a mut Testbed<'b>,
-    deployment: Deployment,
+struct Incident<'a, 'b> {
+    scenario: &'a mut Scenario<'b>,
+    deployment: Deployment<'b>,
     fault: Fault,
     /// Only the drill's nodes have this key with this value.
     probe_key: String,
@@ -105,10 +109,10 @@ impl Reply {
     }
 }
 
-impl Trial<'_, '_> {
+impl Incident<'_, '_> {
     /// Checks that the program works while nothing is wrong, and that it writes to the drill's nodes.
     fn warm_up(&mut self) -> Result<()> {
-        self.deployment.store(self.testbed, &self.probe_key, &self.probe_value)?;
+        self.deployment.store(self.scenario, &self.probe_key, &self.probe_value)?;
         let started = now();
         self.connect(START_LIMIT, HEALTHY_LIMIT).context("before the fault")?;
         self.start_needed = now() - started;
@@ -137,7 +141,7 @@ impl Trial<'_, '_> {
     /// Starts the program, and lets it read the probe. It gets no write until it has returned the right
     /// value, because it might still be configured for a production server.
     fn connect(&mut self, start_limit: Duration, error_limit: Duration) -> Result<()> {
-        self.deployment.start_program(self.testbed)?;
+        self.deployment.start_program(self.scenario)?;
         let mut first_error = None;
         loop {
             match self.request(&format!("GET {}", self.probe_key), start_limit)? {
@@ -160,19 +164,19 @@ impl Trial<'_, '_> {
 
     /// Causes the fault, and returns how long the program needed to write again.
     fn inject(&mut self) -> Result<Duration> {
-        let nodes = self.deployment.nodes.clone();
+        let (testbed, nodes) = (self.scenario.testbed, self.deployment.nodes.clone());
         self.is_outage_held = self.fault == Fault::Stall || self.fault.kills_master();
         self.start_clock();
         match self.fault {
             Fault::LostReply => self.deployment.proxy().watch(self.ledger.next_key(), Action::LoseReply),
-            Fault::Stall => self.deployment.stall_master(self.testbed, self.ledger.next_key())?,
-            Fault::Freeze => self.deployment.freeze(self.testbed, &nodes[0])?,
+            Fault::Stall => self.deployment.stall_master(self.ledger.next_key())?,
+            Fault::Freeze => _ = testbed.freeze(&nodes[0])?,
             Fault::Machine => {
-                self.deployment.freeze(self.testbed, &nodes[0])?;
-                self.deployment.freeze(self.testbed, &self.deployment.seeds()[0].clone())?;
+                testbed.freeze(&nodes[0])?;
+                testbed.freeze(&self.deployment.seeds()[0])?;
             }
-            Fault::Crash => self.deployment.crash(self.testbed, &nodes[0])?,
-            Fault::Planned => self.deployment.hand_over(self.testbed)?,
+            Fault::Crash => self.deployment.crash(&nodes[0])?,
+            Fault::Planned => self.deployment.hand_over(self.scenario)?,
             Fault::Migration => {
                 // New keys belong on the target, so each write gets `ASK` until the migration finishes.
                 let migration = Migration::begin(&nodes[0], &nodes[1], &self.probe_key)?;
@@ -182,8 +186,8 @@ impl Trial<'_, '_> {
                 return Ok(with_ask?.max(self.recover()?));
             }
             Fault::DeadSeed => {
-                self.testbed.stop_program();
-                self.deployment.crash(self.testbed, &self.deployment.seeds()[0].clone())?;
+                self.scenario.stop_program();
+                self.deployment.crash(&self.deployment.seeds()[0].clone())?;
                 // In a cluster that node was a master, and its failover is not the subject here.
                 if self.deployment.master(&self.probe_key).is_err() {
                     self.deployment.allow_failover()?;
@@ -239,11 +243,11 @@ impl Trial<'_, '_> {
 
     /// Gives the program a command. The `limit` for its reply counts only while the servers are ready.
     fn request(&mut self, command: &str, limit: Duration) -> Result<Reply> {
-        pause();
-        self.testbed.program().type_line(command);
+        sleep(REQUEST_INTERVAL);
+        self.scenario.program().type_line(command);
         let mut since = now();
         loop {
-            let line = self.testbed.program().read_line();
+            let line = self.scenario.program().read_line();
             if !self.poll_servers()? {
                 since = now();
             }
@@ -252,8 +256,8 @@ impl Trial<'_, '_> {
                 self.errors += usize::from(matches!(reply, Reply::Error(_)));
                 return Ok(reply);
             }
-            if let Some(status) = self.testbed.exit_status() {
-                self.testbed.check_interpreter(status)?;
+            if let Some(status) = self.scenario.exit_status() {
+                self.scenario.check_interpreter(status)?;
                 bail!(Failure::Exited(status));
             }
             ensure!(now() - since <= limit, Failure::Hung(limit));
@@ -262,21 +266,21 @@ impl Trial<'_, '_> {
 
     /// Whether the servers can take writes. Also ends an outage when that is due.
     fn poll_servers(&mut self) -> Result<bool> {
-        ensure!(!is_interrupted(), "interrupted");
+        self.scenario.testbed.check()?;
         if self.fault_began.is_none() || self.servers_needed.is_some() {
             return Ok(true);
         }
         if self.is_outage_held && self.has_outage_lasted_enough() {
             self.is_outage_held = false;
             match self.fault {
-                Fault::Stall => self.deployment.resume_master(self.testbed)?,
+                Fault::Stall => self.scenario.testbed.resume(&self.deployment.nodes[0])?,
                 _ => self.deployment.allow_failover()?,
             }
         }
         match self.deployment.master(&self.probe_key) {
             Ok(_) => self.servers_needed = Some(self.elapsed()),
             Err(error) if self.elapsed() > SENTINEL_LIMIT => {
-                bail!("the servers have not recovered, which is not your program's fault: {error:#}")
+                bail!("{NOT_RECOVERED}: {error:#}")
             }
             Err(_) => {}
         }
@@ -292,22 +296,23 @@ impl Trial<'_, '_> {
     }
 
     fn wait_for_servers(&mut self) -> Result<()> {
-        while !self.poll_servers()? {
-            pause();
-        }
-        Ok(())
+        // The outer result says whether to stop.
+        self.scenario.testbed.wait(SENTINEL_LIMIT, || match self.poll_servers() {
+            Ok(false) => bail!(NOT_RECOVERED),
+            result => Ok(result.map(drop)),
+        })?
     }
 
     /// Stops the program, and reads from the master what has become of each write.
     fn finish(mut self, recovery: Result<Duration, Failure>) -> Result<Row> {
-        self.testbed.stop_program();
+        self.scenario.stop_program();
         // A master that runs again executes the writes that had failed, and the program would be blamed.
         ensure!(
             !self.fault.kills_master() || client::ask(self.deployment.nodes[0].port, "PING").is_err(),
             "something has resumed the frozen master, as `fg` does after Ctrl-Z. Run this fault again"
         );
         self.wait_for_servers()?;
-        let tally = self.testbed.wait(|_| {
+        let tally = self.scenario.wait(|| {
             let master = self.deployment.master(&self.probe_key)?;
             self.ledger.tally(|key| match execute(master, &format!("GET {key}"))? {
                 client::Reply(Frame::Null) => Ok(0),
@@ -322,7 +327,7 @@ impl Trial<'_, '_> {
             servers: self.servers_needed.unwrap_or_default(),
             recovery,
             tally,
-            log: self.testbed.file("log"),
+            log: self.scenario.file("log"),
         };
         ensure!(
             !row.passes() || self.fault != Fault::LostReply || self.deployment.proxy().has_acted(),

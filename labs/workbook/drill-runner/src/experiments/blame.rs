@@ -8,35 +8,36 @@ use node_control::topology::Shape;
 use repository::exercise_id::{self, ExerciseId};
 use repository::exercises::Exercise;
 
-use super::Trial;
+use super::Experiment;
 
 /// The exercises to blame, of which there is at least one. One that passes its test is among them only if
 /// none of the `failing` ones ran in the same nodes.
-pub(super) fn suspects(trial: &Trial, failing: &[ExerciseId]) -> Vec<ExerciseId> {
+pub(super) fn suspects(experiment: &Experiment, failing: &[ExerciseId]) -> Vec<ExerciseId> {
     let failing_that =
         |matches: &dyn Fn(&ExerciseId) -> bool| Vec::from_iter(failing.iter().copied().filter(matches));
-    let is_under_test = |id: &ExerciseId| trial.under_test.contains(id);
-    let has_run = |id: &ExerciseId| trial.calls.contains(id);
+    let is_under_test = |id: &ExerciseId| experiment.under_test.contains(id);
+    let has_run = |id: &ExerciseId| experiment.calls.contains(id);
     // A node that hangs or panics cannot report its calls.
-    let may_have_run =
-        |id: &ExerciseId| trial.node_failure().is_some() && Shape::of_chapter(trial.chapter).runs(id.lab);
+    let may_have_run = |id: &ExerciseId| {
+        experiment.node_failure().is_some() && Shape::of_chapter(experiment.chapter).runs(id.lab)
+    };
 
     let candidates = [failing_that(&is_under_test), failing_that(&has_run), failing_that(&may_have_run)];
     let likeliest = candidates.into_iter().find(|ids| !ids.is_empty());
-    likeliest.unwrap_or_else(|| trial.under_test.clone())
+    likeliest.unwrap_or_else(|| experiment.under_test.clone())
 }
 
 /// Whether the blame falls on exercises that the experiment was not meant to test.
-pub(super) fn is_elsewhere(trial: &Trial, failing: &[ExerciseId]) -> bool {
-    !suspects(trial, failing).iter().any(|id| trial.under_test.contains(id))
+pub(super) fn is_elsewhere(experiment: &Experiment, failing: &[ExerciseId]) -> bool {
+    !suspects(experiment, failing).iter().any(|id| experiment.under_test.contains(id))
 }
 
 /// Names the [`suspects`], and says what their tests show.
-pub(super) fn sentence(trial: &Trial, written: &[&Exercise], failing: &[ExerciseId]) -> String {
-    let ids = suspects(trial, failing);
+pub(super) fn sentence(experiment: &Experiment, written: &[&Exercise], failing: &[ExerciseId]) -> String {
+    let ids = suspects(experiment, failing);
     let title = written.iter().find(|exercise| exercise.id == ids[0]).map(|found| &found.display_title);
     let is_failing = failing.contains(&ids[0]);
-    let is_decider = !is_elsewhere(trial, failing) && trial.node_failure().is_none();
+    let is_decider = !is_elsewhere(experiment, failing) && experiment.node_failure().is_none();
 
     let list = exercise_id::join(&ids, ", ");
     match (title.filter(|_| ids.len() == 1), is_decider, is_failing) {

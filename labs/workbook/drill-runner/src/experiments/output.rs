@@ -8,9 +8,9 @@ use ::client::Connection;
 use anyhow::Result;
 use lessons::terminal_experiments::Step;
 use node_control::client;
-use node_control::wait::{now, wait_until};
+use node_control::wait::{PAUSE, now, sleep};
 
-use crate::is_interrupted;
+use crate::cleanup::is_interrupted;
 
 /// The timeout of one reply. It is long, because a command such as `INCR` cannot be sent again.
 const TIMEOUT: Duration = Duration::from_secs(10);
@@ -35,7 +35,9 @@ pub(super) fn send(port: u16, commands: &str, step: &Step) -> Result<String> {
 
 /// Lets time pass, where the time itself is part of the fault or of the load.
 pub(super) fn pause_until(end: Instant) {
-    wait_until(u32::MAX, || now() >= end || is_interrupted());
+    while now() < end && !is_interrupted() {
+        sleep(PAUSE);
+    }
 }
 
 /// A connection that has been sent arbitrary bytes.

@@ -8,8 +8,8 @@ use repository::exercise_id::ExerciseId;
 use repository::exercises::Exercise;
 use repository::repo::Repo;
 
-use super::run::Finding;
-use super::{Target, Trial, Untested, blame};
+use super::run::Verdict;
+use super::{Experiment, TestedPromise, Untested, blame};
 
 /// The exercise whose suggestion is preferred, because its mistake ends in a split brain.
 const BEST_TO_BREAK: ExerciseId = ExerciseId::new(5, 2);
@@ -21,160 +21,173 @@ const TIMELINE_ROWS: usize = 13;
 const ALL_ROWS: &str = "--all";
 
 /// What the experiments say about one promise.
-enum Verdict<'a> {
-    Kept(&'a Trial),
-    Broken(&'a Trial, &'a [String]),
+enum PromiseVerdict<'a> {
+    Kept(&'a Experiment),
+    Broken(&'a Experiment, &'a [String]),
     /// A node hung or panicked.
-    NodeFailed(&'a Trial, String),
+    NodeFailed(&'a Experiment, String),
     Inconclusive(String),
     /// The drill ended early, because a node had hung.
     Skipped,
     Untested(&'a Untested),
 }
 
-fn verdict<'a>(target: &'a Target, all: &[Target]) -> Verdict<'a> {
-    if let Some(untested) = &target.untested {
-        return Verdict::Untested(untested);
+fn verdict<'a>(promise: &'a TestedPromise, all: &[TestedPromise]) -> PromiseVerdict<'a> {
+    if let Some(untested) = &promise.untested {
+        return PromiseVerdict::Untested(untested);
     }
-    if let Some((trial, failure)) =
-        target.trials.iter().find_map(|trial| Some((trial, trial.node_failure()?)))
+    if let Some((experiment, failure)) =
+        promise.experiments.iter().find_map(|experiment| Some((experiment, experiment.node_failure()?)))
     {
-        return Verdict::NodeFailed(trial, failure.to_string());
+        return PromiseVerdict::NodeFailed(experiment, failure.to_string());
     }
-    for trial in &target.trials {
-        let Finding::Broken(story) = &trial.finding else { continue };
-        return match spoiler(trial, all) {
-            Some(other) => Verdict::Inconclusive(format!("its experiment needs \"{}\"", other.promise.name)),
-            None => Verdict::Broken(trial, story),
+    for experiment in &promise.experiments {
+        let Verdict::Broken(story) = &experiment.verdict else { continue };
+        return match spoiler(experiment, all) {
+            Some(other) => {
+                PromiseVerdict::Inconclusive(format!("its experiment needs \"{}\"", other.declared.name))
+            }
+            None => PromiseVerdict::Broken(experiment, story),
         };
     }
-    if target.trials.iter().any(|trial| trial.is_skipped) {
-        return Verdict::Skipped;
+    if promise.experiments.iter().any(|experiment| experiment.is_skipped) {
+        return PromiseVerdict::Skipped;
     }
-    let doubt = target.trials.iter().find_map(|trial| match &trial.finding {
-        Finding::Inconclusive(reason) => Some(reason.clone()),
+    let doubt = promise.experiments.iter().find_map(|experiment| match &experiment.verdict {
+        Verdict::Inconclusive(reason) => Some(reason.clone()),
         _ => None,
     });
-    doubt.map_or(Verdict::Kept(&target.trials[0]), Verdict::Inconclusive)
+    doubt.map_or(PromiseVerdict::Kept(&promise.experiments[0]), PromiseVerdict::Inconclusive)
 }
 
 /// The index of the broken promise whose run the report shows. That is the first one, but a promise whose own
 /// exercise fails its test takes precedence, because its experiment was made for that mistake.
-pub(super) fn featured(targets: &[Target], failing: &[ExerciseId]) -> Option<usize> {
-    let is_broken = |index: &usize| matches!(verdict(&targets[*index], targets), Verdict::Broken(..));
-    let has_failing_exercise = |index: &usize| failing.contains(&targets[*index].exercise());
-    (0..targets.len()).filter(is_broken).min_by_key(|index| !has_failing_exercise(index))
+pub(super) fn featured(promises: &[TestedPromise], failing: &[ExerciseId]) -> Option<usize> {
+    let is_broken =
+        |index: &usize| matches!(verdict(&promises[*index], promises), PromiseVerdict::Broken(..));
+    let has_failing_exercise = |index: &usize| failing.contains(&promises[*index].exercise);
+    (0..promises.len()).filter(is_broken).min_by_key(|index| !has_failing_exercise(index))
 }
 
-/// Another promise that the same code has broken, and without which this trial fails anyway.
-fn spoiler<'a>(trial: &Trial, all: &'a [Target]) -> Option<&'a Target> {
-    let spoiled_by = &trial.experiment.recipe.as_ref()?.spoiled_by;
-    let shares_code = |other: &Trial| other.under_test.iter().any(|id| trial.under_test.contains(id));
-    let has_broken = |target: &Target| {
-        target.trials.iter().any(|other| matches!(other.finding, Finding::Broken(_)) && shares_code(other))
+/// Another promise that the same code has broken, and without which this experiment fails anyway.
+fn spoiler<'a>(experiment: &Experiment, all: &'a [TestedPromise]) -> Option<&'a TestedPromise> {
+    let spoiled_by = &experiment.script.recipe.as_ref()?.spoiled_by;
+    let shares_code =
+        |other: &Experiment| other.under_test.iter().any(|id| experiment.under_test.contains(id));
+    let has_broken = |promise: &TestedPromise| {
+        promise
+            .experiments
+            .iter()
+            .any(|other| matches!(other.verdict, Verdict::Broken(_)) && shares_code(other))
     };
-    all.iter().find(|target| spoiled_by.contains(&target.promise.id) && has_broken(target))
+    all.iter().find(|promise| spoiled_by.contains(&promise.declared.id) && has_broken(promise))
 }
 
 /// A line for each promise that was tried, and the story of each broken one. Failures come last, so that they
 /// stay on the screen, and the very last has a timeline. `failing` has the exercises that fail their tests.
 pub(crate) fn render(
     repo: &Repo,
-    targets: &[Target],
+    promises: &[TestedPromise],
     written: &[&Exercise],
     failing: &[ExerciseId],
 ) -> String {
-    let featured = featured(targets, failing);
-    let is_direct =
-        |index: usize| !targets[index].trials.iter().any(|trial| blame::is_elsewhere(trial, failing));
+    let featured = featured(promises, failing);
+    let is_direct = |index: usize| {
+        !promises[index].experiments.iter().any(|experiment| blame::is_elsewhere(experiment, failing))
+    };
     let (mut text, mut failures, mut last) = (String::new(), String::new(), String::new());
     let (mut unwritten, mut skipped) = (0, 0);
-    for (index, target) in targets.iter().enumerate() {
-        let verdict = verdict(target, targets);
-        let name = name(target, &verdict, failing);
+    for (index, promise) in promises.iter().enumerate() {
+        let verdict = verdict(promise, promises);
+        let name = name(promise, &verdict, failing);
         let cross = |text: &str| item(&"✗".red().bold().to_string(), &format!("{name}: {text}"));
-        let cause = |trial: &Trial, indent: usize| {
-            let sentence = blame::sentence(trial, written, failing);
-            let logs = shell::path(repo, &trial.folder);
+        let cause = |experiment: &Experiment, indent: usize| {
+            let sentence = blame::sentence(experiment, written, failing);
+            let logs = shell::path(repo, &experiment.folder);
             format!("{}{:indent$}Logs: {logs}\n", paragraph(&sentence, indent), "")
         };
         match verdict {
-            Verdict::Kept(trial) => {
-                text += &item(&"✓".green().to_string(), &format!("{name}: {}.", trial.experiment.kept));
+            PromiseVerdict::Kept(experiment) => {
+                text += &item(&"✓".green().to_string(), &format!("{name}: {}.", experiment.script.kept));
             }
-            Verdict::Untested(Untested::Unwritten) => unwritten += 1,
-            Verdict::Skipped => skipped += 1,
-            Verdict::Untested(Untested::Impossible(why)) => {
+            PromiseVerdict::Untested(Untested::Unwritten) => unwritten += 1,
+            PromiseVerdict::Skipped => skipped += 1,
+            PromiseVerdict::Untested(Untested::Impossible(why)) => {
                 text += &item("-", &format!("{name}: not tested here, because {why}."));
             }
-            Verdict::Inconclusive(why) => {
+            PromiseVerdict::Inconclusive(why) => {
                 let sentence = format!("{name}: inconclusive, because {}.", why.trim_end_matches(['.', ':']));
                 text += &item(&"?".yellow().to_string(), &sentence);
             }
-            Verdict::NodeFailed(trial, failure) => failures += &(cross(&failure) + &cause(trial, 8)),
-            Verdict::Broken(trial, story) if featured == Some(index) => {
-                let (timeline, command) = timeline(repo, trial, story).unwrap_or_default();
+            PromiseVerdict::NodeFailed(experiment, failure) => {
+                failures += &(cross(&failure) + &cause(experiment, 8));
+            }
+            PromiseVerdict::Broken(experiment, story) if featured == Some(index) => {
+                let (timeline, command) = timeline(repo, experiment, story).unwrap_or_default();
                 let indent = if timeline.is_empty() { 8 } else { 2 };
                 last = [
                     cross("broken."),
                     timeline,
                     paragraph(&story.join(" "), indent),
-                    cause(trial, indent),
+                    cause(experiment, indent),
                     command,
                 ]
                 .concat();
             }
             // The story would describe the experiment's own exercise, which is not the cause.
-            Verdict::Broken(trial, _)
-                if blame::is_elsewhere(trial, failing) && featured.is_some_and(is_direct) =>
+            PromiseVerdict::Broken(experiment, _)
+                if blame::is_elsewhere(experiment, failing) && featured.is_some_and(is_direct) =>
             {
                 failures += &cross("broken as a side effect.");
             }
-            Verdict::Broken(trial, story) => {
-                failures += &[cross("broken."), paragraph(&story.join(" "), 8), cause(trial, 8)].concat();
+            PromiseVerdict::Broken(experiment, story) => {
+                failures +=
+                    &[cross("broken."), paragraph(&story.join(" "), 8), cause(experiment, 8)].concat();
             }
         }
     }
 
     for (count, reason) in [(unwritten, "not written yet"), (skipped, "the drill ended when a node hung")] {
         if count > 0 {
-            text += &item("-", &format!("{} not tested: {reason}.", promises(count)));
+            text += &item("-", &format!("{} not tested: {reason}.", counted(count)));
         }
     }
-    if targets.is_empty() { text } else { format!("\n  {}\n{text}{failures}{last}", "Promises".bold()) }
+    if promises.is_empty() { text } else { format!("\n  {}\n{text}{failures}{last}", "Promises".bold()) }
 }
 
 /// Such as "a majority of all (5.2)". After a failure, the exercise is one that is to blame.
-fn name(target: &Target, verdict: &Verdict<'_>, failing: &[ExerciseId]) -> String {
-    let own = target.exercise();
+fn name(promise: &TestedPromise, verdict: &PromiseVerdict<'_>, failing: &[ExerciseId]) -> String {
+    let own = promise.exercise;
     let ids = match verdict {
-        Verdict::Broken(trial, _) | Verdict::NodeFailed(trial, _) => blame::suspects(trial, failing),
+        PromiseVerdict::Broken(experiment, _) | PromiseVerdict::NodeFailed(experiment, _) => {
+            blame::suspects(experiment, failing)
+        }
         // A learner may have written only an exercise that the promise's own one relies on.
-        _ => target.trials.iter().flat_map(|trial| trial.under_test.clone()).collect(),
+        _ => promise.experiments.iter().flat_map(|experiment| experiment.under_test.clone()).collect(),
     };
     let id = ids.first().filter(|_| !ids.contains(&own)).unwrap_or(&own);
-    format!("{} ({id})", plain(&target.promise.name))
+    format!("{} ({id})", plain(&promise.declared.name))
 }
 
-/// What the nodes of a trial did, and a line with the command that shows all of it. Many experiments only
-/// send commands, and have no timeline.
-fn timeline(repo: &Repo, trial: &Trial, story: &[String]) -> Option<(String, String)> {
+/// What the nodes of an experiment did, and a line with the command that shows all of it. Many experiments
+/// only send commands, and have no timeline.
+fn timeline(repo: &Repo, experiment: &Experiment, story: &[String]) -> Option<(String, String)> {
     // A replica that has no part in the story would fill the rows with its resynchronisation.
-    let shape = Shape::of_chapter(trial.chapter);
+    let shape = Shape::of_chapter(experiment.chapter);
     let is_in_story = |name: &str| story.iter().any(|sentence| sentence.contains(name));
     let mut bystanders =
         if shape == Shape::Sentinel { Plan { shape, ..Plan::default() }.nodes() } else { Vec::new() };
     bystanders.retain(|node| node.replica_of.is_some() && !is_in_story(&node.name));
 
-    let rows = logs::timeline(repo, &trial.folder, &bystanders, TIMELINE_ROWS)?;
+    let rows = logs::timeline(repo, &experiment.folder, &bystanders, TIMELINE_ROWS)?;
     // The note on omitted rows says to add an option that `drill` lacks. The command below takes its place.
     let rows = Vec::from_iter(rows.lines().filter(|row| !row.contains(ALL_ROWS))).join("\n");
-    let command = format!("cargo workbook cluster log {ALL_ROWS} {}", shell::path(repo, &trial.folder));
+    let command = format!("cargo workbook cluster log {ALL_ROWS} {}", shell::path(repo, &experiment.folder));
     Some((format!("\n{rows}\n\n"), format!("  All rows: {command}\n")))
 }
 
-fn has_own_exercise(target: &Target) -> bool {
-    target.trials.iter().any(|trial| trial.under_test.contains(&target.exercise()))
+fn has_own_exercise(promise: &TestedPromise) -> bool {
+    promise.experiments.iter().any(|experiment| experiment.under_test.contains(&promise.exercise))
 }
 
 /// Wraps to the terminal's width, because stories are long and rows are scarce.
@@ -189,33 +202,38 @@ fn item(mark: &str, text: &str) -> String {
 }
 
 /// The numbers of the promises with each verdict, such as "5 promises kept, 1 not tested".
-pub(crate) fn tally(targets: &[Target]) -> String {
-    let count = |is_counted: fn(&Verdict<'_>) -> bool| {
-        targets.iter().filter(|target| is_counted(&verdict(target, targets))).count()
+pub(crate) fn tally(promises: &[TestedPromise]) -> String {
+    let count = |is_counted: fn(&PromiseVerdict<'_>) -> bool| {
+        promises.iter().filter(|promise| is_counted(&verdict(promise, promises))).count()
     };
     let others = [
-        (count(|verdict| matches!(verdict, Verdict::Broken(..))), "broken"),
-        (count(|verdict| matches!(verdict, Verdict::NodeFailed(..))), "failed"),
-        (count(|verdict| matches!(verdict, Verdict::Inconclusive(_))), "inconclusive"),
-        (count(|verdict| matches!(verdict, Verdict::Untested(_) | Verdict::Skipped)), "not tested"),
+        (count(|verdict| matches!(verdict, PromiseVerdict::Broken(..))), "broken"),
+        (count(|verdict| matches!(verdict, PromiseVerdict::NodeFailed(..))), "failed"),
+        (count(|verdict| matches!(verdict, PromiseVerdict::Inconclusive(_))), "inconclusive"),
+        (
+            count(|verdict| matches!(verdict, PromiseVerdict::Untested(_) | PromiseVerdict::Skipped)),
+            "not tested",
+        ),
     ];
     let others =
         others.iter().filter(|(count, _)| *count > 0).map(|(count, what)| format!(", {count} {what}"));
-    let kept = count(|verdict| matches!(verdict, Verdict::Kept(_)));
-    format!("{} kept{}", promises(kept), others.collect::<String>())
+    let kept = count(|verdict| matches!(verdict, PromiseVerdict::Kept(_)));
+    format!("{} kept{}", counted(kept), others.collect::<String>())
 }
 
-fn promises(count: usize) -> String {
+fn counted(count: usize) -> String {
     format!("{count} {}", if count == 1 { "promise" } else { "promises" })
 }
 
 /// Suggests a change of one line that breaks a kept promise. It names neither the promise nor the damage,
 /// because the reader is to predict them.
-pub(crate) fn suggestion(targets: &[Target], exercises: &[&Exercise]) -> String {
-    let kept = targets.iter().filter(|target| matches!(verdict(target, targets), Verdict::Kept(_)));
-    let candidates = kept.filter(|target| has_own_exercise(target)).filter_map(|target| {
-        let exercise = exercises.iter().find(|exercise| exercise.id == target.exercise())?;
-        let change = target.trials.iter().find_map(|trial| trial.experiment.suggestion.as_ref())?;
+pub(crate) fn suggestion(promises: &[TestedPromise], exercises: &[&Exercise]) -> String {
+    let kept =
+        promises.iter().filter(|promise| matches!(verdict(promise, promises), PromiseVerdict::Kept(_)));
+    let candidates = kept.filter(|promise| has_own_exercise(promise)).filter_map(|promise| {
+        let exercise = exercises.iter().find(|exercise| exercise.id == promise.exercise)?;
+        let change =
+            promise.experiments.iter().find_map(|experiment| experiment.script.suggestion.as_ref())?;
         Some((*exercise, change))
     });
     let best = candidates.min_by_key(|(exercise, _)| (exercise.id != BEST_TO_BREAK, !exercise.core));

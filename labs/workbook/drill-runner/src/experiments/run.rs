@@ -1,19 +1,19 @@
 //! Runs the steps of one experiment, and judges what the nodes did.
 
 use std::collections::BTreeMap;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow};
 use lessons::terminal_experiments::{self, Action, Condition, Step, TerminalExperiment};
-use node_control::client;
-use node_control::wait::{now, wait_until};
-use repository::exercise_id::ExerciseId;
+use node_control::logs::action_log;
+use node_control::programs::Programs;
+use node_control::topology::{Node, Plan};
+use node_control::wait::now;
+use node_control::{client, partition};
 
 use super::output::{self, RawConnection, pause_until};
-use super::testbed::{Setup, Testbed};
-use crate::driver::MIN_POLLS;
-use crate::node_failure::NodeFailure;
-use crate::{health, is_interrupted};
+use crate::testbed::node_failure::NodeFailure;
+use crate::testbed::{Problem, Testbed, health};
 
 /// The timeout of a wait. Correct nodes need at most half of it.
 const LIMIT: Duration = Duration::from_secs(20);
@@ -29,7 +29,7 @@ const NO_REPLY: &str = "nothing";
 
 /// What an experiment has shown.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Finding {
+pub(super) enum Verdict {
     Kept,
     /// The sentences say what was done, and what the nodes did.
     Broken(Vec<String>),
@@ -53,42 +53,41 @@ impl From<anyhow::Error> for Failure {
     }
 }
 
-/// Runs an experiment on fresh nodes. Also returns the learner's exercises that ran in them.
-pub(super) fn run(
-    setup: Setup<'_>,
-    experiment: &TerminalExperiment,
-    shows_damage: bool,
-) -> (Finding, Vec<ExerciseId>) {
-    let values = BTreeMap::from([("padding".to_owned(), "1".repeat(PADDING))]);
-    let mut run = Run {
-        testbed: Testbed::new(setup),
-        values,
-        connections: Vec::new(),
-        story: Vec::new(),
-        step_number: 0,
-    };
-    let result = run.start(experiment).map_err(Failure::from).and_then(|()| run.steps(&experiment.steps));
+impl From<Problem> for Failure {
+    fn from(problem: Problem) -> Failure {
+        Failure::Inconclusive(problem.into())
+    }
+}
 
-    let finding = match (run.testbed.diagnose(), result) {
-        (Some(failure), _) => Finding::NodeFailed(failure),
-        (None, Ok(())) => Finding::Kept,
-        (None, Err(Failure::Unexpected(reason))) => Finding::Inconclusive(reason),
-        (None, Err(Failure::Inconclusive(error))) => Finding::Inconclusive(quote(&error.to_string())),
-        (None, Err(Failure::Broken(sentence))) => match run.unplanned_tilt(experiment) {
-            Some(node) => Finding::Inconclusive(format!("the machine was so busy that {node} entered TILT")),
+/// Starts the testbed's nodes, and runs an experiment on them.
+pub(super) fn run(
+    testbed: &Testbed<'_>,
+    programs: &Programs,
+    script: &TerminalExperiment,
+    shows_damage: bool,
+) -> Verdict {
+    let values = BTreeMap::from([("padding".to_owned(), "1".repeat(PADDING))]);
+    let mut run = Run { testbed, values, connections: Vec::new(), story: Vec::new(), step_number: 0 };
+    let result = run.start(programs, script).map_err(Failure::from).and_then(|()| run.steps(&script.steps));
+    match (run.testbed.diagnose(), result) {
+        (Some(failure), _) => Verdict::NodeFailed(failure),
+        (None, Ok(())) => Verdict::Kept,
+        (None, Err(Failure::Unexpected(reason))) => Verdict::Inconclusive(reason),
+        (None, Err(Failure::Inconclusive(error))) => Verdict::Inconclusive(quote(&error.to_string())),
+        (None, Err(Failure::Broken(sentence))) => match run.unplanned_tilt(script) {
+            Some(node) => Verdict::Inconclusive(format!("the machine was so busy that {node} entered TILT")),
             None => {
                 run.story.push(sentence);
                 // The damage may depend on luck, so the story simply ends at a step that fails.
-                let _ = run.steps(if shows_damage { &experiment.damage } else { &[] });
-                Finding::Broken(run.story.clone())
+                let _ = run.steps(if shows_damage { &script.damage } else { &[] });
+                Verdict::Broken(run.story.clone())
             }
         },
-    };
-    (finding, run.testbed.calls())
+    }
 }
 
 struct Run<'a> {
-    testbed: Testbed<'a>,
+    testbed: &'a Testbed<'a>,
     /// The values of the placeholders.
     values: BTreeMap<String, String>,
     /// The connections of all steps that sent bytes.
@@ -101,18 +100,13 @@ struct Run<'a> {
 
 impl Run<'_> {
     /// Starts the nodes, waits until they are healthy, and defines the placeholders of their ports and IDs.
-    fn start(&mut self, experiment: &TerminalExperiment) -> Result<()> {
-        self.testbed.start(experiment.masters)?;
+    fn start(&mut self, programs: &Programs, script: &TerminalExperiment) -> Result<()> {
+        self.testbed.start_all(programs, script.masters)?;
         let nodes = self.testbed.running();
-
         // The check of the roles knows only the usual shapes.
-        if experiment.masters.is_none() {
-            let mut wait = Wait::new(LIMIT, MIN_POLLS);
-            while let Err(problem) = health::check(&nodes) {
-                if !wait.pause(&mut self.testbed)? {
-                    return Err(anyhow!("the nodes did not start: {problem}"));
-                }
-            }
+        if script.masters.is_none() {
+            let not_started = |problem| anyhow!("the nodes did not start: {problem}");
+            self.testbed.wait(LIMIT, || health::check(&nodes).map_err(not_started))?;
         }
 
         for node in nodes {
@@ -130,7 +124,7 @@ impl Run<'_> {
     fn steps(&mut self, steps: &[Step]) -> Result<(), Failure> {
         for step in steps {
             self.step_number += 1;
-            self.testbed.require_running()?;
+            self.testbed.check()?;
             self.act(step)?;
             self.judge(step)?;
             if let Some(name) = &step.store {
@@ -138,22 +132,40 @@ impl Run<'_> {
             }
             self.story.extend(step.say.as_ref().map(|sentence| self.sentence(sentence)));
         }
-        Ok(self.testbed.require_running()?)
+        Ok(self.testbed.check()?)
     }
 
     /// Does the part of a step that happens only once.
     fn act(&mut self, step: &Step) -> Result<()> {
+        let (testbed, plan) = (self.testbed, self.testbed.plan());
         match &step.action {
-            Action::Kill(name) => self.testbed.kill(name),
-            Action::Restart(name) => self.testbed.restart(name),
-            Action::Partition(groups) => self.testbed.partition(groups),
+            Action::Kill(name) => {
+                action_log::record(testbed.repo, "kill", [name]);
+                Ok(testbed.crash(&plan.find(name)?)?)
+            }
+            Action::Restart(name) => {
+                action_log::record(testbed.repo, "up", [name]);
+                Ok(testbed.restart(&plan.find(name)?)?)
+            }
+            Action::Partition(groups) => {
+                let groups = Vec::from_iter(groups.split_whitespace().map(str::to_owned));
+                let sides = match groups.is_empty() {
+                    true => Vec::new(),
+                    false => partition::sides(&plan, &groups, |name| plan.find(name))?,
+                };
+                action_log::record_partition(testbed.repo, &Plan { partition: sides.clone(), ..plan });
+                Ok(testbed.partition(sides)?)
+            }
             Action::Freeze(name) => {
-                let end = now() + Duration::from_secs(step.seconds.unwrap_or_default());
-                self.testbed.freeze(name, || pause_until(end))
+                let (node, end) =
+                    (plan.find(name)?, now() + Duration::from_secs(step.seconds.unwrap_or_default()));
+                testbed.freeze(&node)?;
+                pause_until(end);
+                Ok(testbed.resume(&node)?)
             }
             Action::Bytes(text) => {
                 let bytes = self.fill(text).repeat(step.times.unwrap_or(1));
-                for node in self.testbed.find(&step.on)? {
+                for node in self.find(&step.on)? {
                     let connection = RawConnection::open(node.port, bytes.as_bytes(), step.bytewise);
                     let silence =
                         || format!("{} did not answer PING after another client's bytes", node.name);
@@ -172,31 +184,25 @@ impl Run<'_> {
             return self.judge_once(step);
         }
 
-        let mut wait = holding_time.map_or_else(|| Wait::new(LIMIT, MIN_POLLS), |time| Wait::new(time, 0));
+        let end = holding_time.map(|time| now() + time);
+        let is_over = || end.is_some_and(|end| now() >= end);
         let mut has_answered = false;
-        loop {
-            let observed = self.observe(step);
+        // The outer result says whether the step is decided, and the inner one how.
+        self.testbed.wait(holding_time.unwrap_or_default() + LIMIT, || {
+            let has_output = !is_over() && self.observe(step).is_ok();
             // After the holding time, correct nodes may do what the step forbids.
-            let is_in_time = holding_time.is_none() || !wait.is_over();
-            if observed.is_ok() && is_in_time {
-                has_answered = true;
-                if self.satisfies(&step.never) {
-                    return Err(self.failure(step));
-                }
-                if self.satisfies(&step.until) {
-                    return Ok(());
-                }
+            if is_over() {
+                return Ok(if has_answered { Ok(()) } else { Err(self.surprise(step)) });
             }
-            if !wait.pause(&mut self.testbed)? {
-                break;
+            has_answered |= has_output;
+            if has_output && self.satisfies(&step.never) {
+                Ok(Err(self.failure(step)))
+            } else if has_output && self.satisfies(&step.until) {
+                Ok(Ok(()))
+            } else {
+                Err(if step.never.is_none() { self.failure(step) } else { self.surprise(step) })
             }
-        }
-
-        match (holding_time, &step.never) {
-            (Some(_), _) if has_answered => Ok(()),
-            (None, None) => Err(self.failure(step)),
-            _ => Err(self.surprise(step)),
-        }
+        })?
     }
 
     fn judge_once(&mut self, step: &Step) -> Result<(), Failure> {
@@ -220,20 +226,23 @@ impl Run<'_> {
         let output = match &step.action {
             Action::Send(commands) | Action::Ask(commands) => {
                 let mut replies = Vec::new();
-                for node in self.testbed.find(&step.on)? {
+                for node in self.find(&step.on)? {
                     replies.push(output::send(node.port, &self.fill(commands), step)?);
                 }
                 replies.join("\n")
             }
-            Action::Log(names) => {
-                self.testbed.find(names)?.iter().map(|node| self.testbed.log(node)).collect()
-            }
+            Action::Log(names) => self.find(names)?.iter().map(|node| self.testbed.log(node)).collect(),
             Action::Recall(text) => self.fill(text),
             _ => self.connections.last_mut().map(RawConnection::output).unwrap_or_default(),
         };
         let output = output::reduce(&output, step, |text| self.fill(text));
         self.values.insert("seen".into(), output);
         Ok(())
+    }
+
+    /// The nodes in a list of names that are separated by commas.
+    fn find(&self, names: &str) -> Result<Vec<Node>> {
+        names.split(',').map(|name| self.testbed.plan().find(name)).collect()
     }
 
     fn satisfies(&self, condition: &Option<Condition>) -> bool {
@@ -262,9 +271,9 @@ impl Run<'_> {
     }
 
     /// A sentinel that has stopped judging because it was stalled, although no step froze it.
-    fn unplanned_tilt(&self, experiment: &TerminalExperiment) -> Option<String> {
+    fn unplanned_tilt(&self, script: &TerminalExperiment) -> Option<String> {
         let is_frozen = |name: &str| {
-            experiment.steps.iter().any(|step| matches!(&step.action, Action::Freeze(node) if node == name))
+            script.steps.iter().any(|step| matches!(&step.action, Action::Freeze(node) if node == name))
         };
         let tilted =
             self.testbed.running().into_iter().filter(|node| self.testbed.log(node).contains("+tilt"));
@@ -285,30 +294,4 @@ fn quote(output: &str) -> String {
     let line = output.lines().next().unwrap_or_default().trim_start_matches("(error) ");
     let ellipsis = (line.chars().count() > MAX_QUOTED).then_some('…');
     line.chars().take(MAX_QUOTED).filter(|ch| !ch.is_control()).chain(ellipsis).collect()
-}
-
-/// The time that is left of a wait. A minimum number of polls extends it on an overloaded machine.
-struct Wait {
-    end: Instant,
-    polls_left: u32,
-}
-
-impl Wait {
-    fn new(time: Duration, polls: u32) -> Wait {
-        Wait { end: now() + time, polls_left: polls }
-    }
-
-    fn is_over(&self) -> bool {
-        self.polls_left == 0 && now() >= self.end
-    }
-
-    /// Pauses before the next poll. Returns false if the wait is over.
-    fn pause(&mut self, testbed: &mut Testbed<'_>) -> Result<bool> {
-        if wait_until(2, is_interrupted) {
-            return Err(anyhow!("the drill was interrupted"));
-        }
-        testbed.require_running()?;
-        self.polls_left = self.polls_left.saturating_sub(1);
-        Ok(!self.is_over())
-    }
 }

@@ -18,10 +18,10 @@ fn all_exercises(repo: &Repo) -> Vec<exercises::Exercise> {
     chapters(repo).into_iter().flat_map(|id| exercises::load(repo, repo.lab(id).unwrap()).unwrap()).collect()
 }
 
-/// The targets of a learner who has written everything.
-fn all_targets(repo: &Repo) -> Vec<Target> {
+/// The promises of a learner who has written everything.
+fn all_promises(repo: &Repo) -> Vec<TestedPromise> {
     let written = Vec::from_iter(all_exercises(repo).into_iter().map(|exercise| exercise.id));
-    targets(repo, &chapters(repo), &written).unwrap()
+    load(repo, &chapters(repo), &written).unwrap()
 }
 
 #[test]
@@ -31,9 +31,9 @@ fn each_promise_has_an_experiment_or_a_reason_for_having_none() {
     for chapter in (0..=9).map(|chapter| promises::load(&repo.root, chapter).unwrap()).enumerate() {
         let (number, promises) = (chapter.0 as u32, chapter.1);
         for Promise { id, exercise, .. } in promises {
-            let targets = targets(&repo, &[number], &[ExerciseId::of(&exercise.unwrap())]).unwrap();
-            let target = targets.iter().find(|target| target.promise.id == id).unwrap();
-            assert_ne!(target.untested, Some(Untested::Unwritten), "{id}");
+            let promises = load(&repo, &[number], &[ExerciseId::of(&exercise.unwrap())]).unwrap();
+            let promise = promises.iter().find(|promise| promise.declared.id == id).unwrap();
+            assert_ne!(promise.untested, Some(Untested::Unwritten), "{id}");
         }
     }
 }
@@ -41,20 +41,16 @@ fn each_promise_has_an_experiment_or_a_reason_for_having_none() {
 #[test]
 fn each_step_is_well_formed() {
     let repo = Repo::find().unwrap();
-    for Trial { chapter, experiment, choices, .. } in
-        all_targets(&repo).iter().flat_map(|target| &target.trials)
+    for Experiment { chapter, script, choices, .. } in
+        all_promises(&repo).iter().flat_map(|promise| &promise.experiments)
     {
-        assert_eq!(choices, &experiment.exercises, "{}: an unknown exercise", experiment.promise);
-        assert!(
-            experiment.steps.iter().any(|step| step.broken.is_some()),
-            "{} cannot fail",
-            experiment.promise
-        );
+        assert_eq!(choices, &script.exercises, "{}: an unknown exercise", script.promise);
+        assert!(script.steps.iter().any(|step| step.broken.is_some()), "{} cannot fail", script.promise);
         let plan = Plan { shape: Shape::of_chapter(*chapter), ..Plan::default() };
         let mut names = vec!["seen".to_owned(), "padding".to_owned()];
         names.extend(plan.nodes().into_iter().flat_map(|node| [format!("{}.id", node.name), node.name]));
 
-        for step in experiment.steps.iter().chain(&experiment.damage) {
+        for step in script.steps.iter().chain(&script.damage) {
             let Step { unknown, expect, until, never, seconds, broken, .. } = step;
             let text = format!("{step:?}");
             assert!(unknown.is_empty(), "{text}");
@@ -74,24 +70,31 @@ fn each_step_is_well_formed() {
 #[test]
 fn an_exercise_puts_the_promises_of_other_chapters_at_risk_too() {
     let repo = Repo::find().unwrap();
-    let targets = targets(&repo, &[2], &[ExerciseId::new(2, 3)]).unwrap();
-    let tried =
-        targets.iter().filter(|target| target.untested.is_none()).map(|target| target.promise.id.as_str());
+    let promises = load(&repo, &[2], &[ExerciseId::new(2, 3)]).unwrap();
+    let tried = promises
+        .iter()
+        .filter(|promise| promise.untested.is_none())
+        .map(|promise| promise.declared.id.as_str());
     assert_eq!(
         Vec::from_iter(tried),
         ["same-position-same-data", "no-gap-no-repeat", "the-old-id-stays-valid"]
     );
-    assert!(targets.iter().flat_map(|target| &target.trials).all(|trial| trial.choices == ["2.3"]));
+    assert!(
+        promises
+            .iter()
+            .flat_map(|promise| &promise.experiments)
+            .all(|experiment| experiment.choices == ["2.3"])
+    );
 }
 
 #[test]
 fn a_promise_is_broken_only_if_it_breaks_twice() {
     let (broken, unclear) =
-        (Finding::Broken(vec!["It led.".into()]), Finding::Inconclusive("no vote".into()));
+        (Verdict::Broken(vec!["It led.".into()]), Verdict::Inconclusive("no vote".into()));
     assert_eq!(combine(&broken, broken.clone()), broken);
-    assert_eq!(combine(&unclear, Finding::Kept), Finding::Kept);
-    for (first, second) in [(&broken, &Finding::Kept), (&broken, &unclear), (&unclear, &broken)] {
-        let expected = Finding::Inconclusive("it broke in only one of two runs. It led.".into());
+    assert_eq!(combine(&unclear, Verdict::Kept), Verdict::Kept);
+    for (first, second) in [(&broken, &Verdict::Kept), (&broken, &unclear), (&unclear, &broken)] {
+        let expected = Verdict::Inconclusive("it broke in only one of two runs. It led.".into());
         assert_eq!(combine(first, second.clone()), expected);
     }
 }
@@ -113,14 +116,16 @@ fn in_parallel<T: Send>(jobs: Vec<T>, run: impl Fn(T) -> Option<String> + Sync) 
     lines.into_inner().unwrap()
 }
 
-/// The targets of the chapters in `CHAPTERS`, or else of all, and nodes that can run every known mistake.
-fn targets_and_programs() -> (Repo, tempfile::TempDir, Vec<Target>, Programs) {
+/// The promises of the chapters in `CHAPTERS`, or else of all, and nodes that can run every known mistake.
+fn promises_and_programs() -> (Repo, tempfile::TempDir, Vec<TestedPromise>, Programs) {
     let folder = tempfile::tempdir().unwrap();
     let repo = Repo { nodes_folder: Some(folder.path().into()), ..Repo::find().unwrap() };
     let is_chosen =
         |chapter: u32| env::var("CHAPTERS").map_or(true, |list| list.contains(&chapter.to_string()));
-    let mut targets = all_targets(&repo);
-    targets.retain(|target| target.trials.first().is_some_and(|trial| is_chosen(trial.chapter)));
+    let mut promises = all_promises(&repo);
+    promises.retain(|promise| {
+        promise.experiments.first().is_some_and(|experiment| is_chosen(experiment.chapter))
+    });
 
     // That build calls the running program as its compiler, which a test program cannot be.
     let mut reservation = Ports::with_bus_ports(PORTS);
@@ -134,21 +139,21 @@ fn targets_and_programs() -> (Repo, tempfile::TempDir, Vec<Target>, Programs) {
         assert!(command.output().unwrap().status.success(), "{arguments:?}");
     }
     let programs = Programs::last_mine(&repo);
-    (repo, folder, targets, programs)
+    (repo, folder, promises, programs)
 }
 
-/// The reference's findings get no second attempt here, so that an unreliable experiment shows.
+/// The reference's verdicts get no second attempt here, so that an unreliable experiment shows.
 #[test]
 #[ignore = "builds nodes, and waits for real timeouts"]
 fn the_reference_keeps_each_promise() {
-    let (repo, _folder, targets, programs) = targets_and_programs();
-    let trials = Vec::from_iter(targets.into_iter().flat_map(|target| target.trials));
-    let failures = in_parallel(trials, |mut trial| {
+    let (repo, _folder, promises, programs) = promises_and_programs();
+    let experiments = Vec::from_iter(promises.into_iter().flat_map(|promise| promise.experiments));
+    let failures = in_parallel(experiments, |mut experiment| {
         // A name that no mistake has selects the reference, whatever the labs hold.
-        trial.choices.iter_mut().for_each(|exercise| *exercise += "/reference");
-        let (began, (finding, _)) = (now(), trial.attempt(&repo, &programs, false));
-        println!("{:5.1} s  {}", (now() - began).as_secs_f64(), trial.folder.display());
-        (finding != Finding::Kept).then(|| format!("{}: {finding:?}", trial.folder.display()))
+        experiment.choices.iter_mut().for_each(|exercise| *exercise += "/reference");
+        let (began, (verdict, _)) = (now(), experiment.attempt(&repo, &programs, false));
+        println!("{:5.1} s  {}", (now() - began).as_secs_f64(), experiment.folder.display());
+        (verdict != Verdict::Kept).then(|| format!("{}: {verdict:?}", experiment.folder.display()))
     });
     assert!(failures.is_empty(), "{failures:#?}");
 }
@@ -157,43 +162,47 @@ fn the_reference_keeps_each_promise() {
 #[test]
 #[ignore = "builds nodes, and waits for real timeouts"]
 fn each_promise_is_broken_by_its_own_mistake() {
-    let (repo, _folder, targets, programs) = targets_and_programs();
+    let (repo, _folder, promises, programs) = promises_and_programs();
     let mut jobs = Vec::new();
-    for target in &targets {
-        let Promise { mistakes, also_broken_by, .. } = &target.promise;
-        let recipe =
-            target.trials.iter().find_map(|trial| trial.experiment.recipe.as_ref()?.mistakes.clone());
-        jobs.extend([mistakes.clone()].into_iter().chain(recipe).map(|mistakes| (target, mistakes)));
+    for promise in &promises {
+        let Promise { mistakes, also_broken_by, .. } = &promise.declared;
+        let recipe = promise
+            .experiments
+            .iter()
+            .find_map(|experiment| experiment.script.recipe.as_ref()?.mistakes.clone());
+        jobs.extend([mistakes.clone()].into_iter().chain(recipe).map(|mistakes| (promise, mistakes)));
         if env::var("ALL_MISTAKES").is_ok() {
-            jobs.extend(also_broken_by.iter().map(|mistake| (target, vec![mistake.clone()])));
+            jobs.extend(also_broken_by.iter().map(|mistake| (promise, vec![mistake.clone()])));
         }
     }
     jobs.retain(|(_, mistakes)| {
         mistakes.first().is_some_and(|first| !OUT_OF_REACH.contains(&first.as_str()))
     });
-    jobs.sort_by_key(|(target, mistakes)| (&target.promise.id, mistakes.clone()));
-    jobs.dedup_by_key(|(target, mistakes)| (&target.promise.id, mistakes.clone()));
+    jobs.sort_by_key(|(promise, mistakes)| (&promise.declared.id, mistakes.clone()));
+    jobs.dedup_by_key(|(promise, mistakes)| (&promise.declared.id, mistakes.clone()));
 
-    let survivors = in_parallel(jobs, |(target, mistakes)| {
+    let survivors = in_parallel(jobs, |(promise, mistakes)| {
         let exercise = mistakes[0].split('/').next().unwrap().to_owned();
-        let mut findings = Vec::new();
-        for trial in target.trials.iter().filter(|trial| trial.choices.contains(&exercise)) {
+        let mut verdicts = Vec::new();
+        for experiment in
+            promise.experiments.iter().filter(|experiment| experiment.choices.contains(&exercise))
+        {
             let replaced =
                 mistakes.iter().map(|name| ExerciseId::of(name.split('/').next().unwrap())).collect();
-            let mut own = Trial::new(&repo, trial.chapter, 0, trial.experiment.clone(), replaced);
+            let mut own = Experiment::new(&repo, experiment.chapter, 0, experiment.script.clone(), replaced);
             own.choices.clone_from(&mistakes);
             own.folder.push(&mistakes[0]);
-            findings.push(own.attempt(&repo, &programs, true).0);
-            let story = match findings.last() {
-                Some(Finding::Broken(story)) => story.join(" "),
+            verdicts.push(own.attempt(&repo, &programs, true).0);
+            let story = match verdicts.last() {
+                Some(Verdict::Broken(story)) => story.join(" "),
                 // Some promises say that no input can crash a node.
-                Some(Finding::NodeFailed(failure)) if !failure.is_hang() => failure.to_string(),
+                Some(Verdict::NodeFailed(failure)) if !failure.is_hang() => failure.to_string(),
                 _ => continue,
             };
-            println!("{} ({}): {story}", target.promise.id, mistakes[0]);
+            println!("{} ({}): {story}", promise.declared.id, mistakes[0]);
             return None;
         }
-        Some(format!("{} survives {mistakes:?}: {findings:?}", target.promise.id))
+        Some(format!("{} survives {mistakes:?}: {verdicts:?}", promise.declared.id))
     });
     assert!(survivors.is_empty(), "{survivors:#?}");
 }

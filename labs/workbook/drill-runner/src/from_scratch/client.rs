@@ -1,81 +1,79 @@
 //! The learner's client increments counters in a real cluster, while a slot migrates and masters fail.
 
-use anyhow::{Context, Result, bail, ensure};
-use node_control::process::Signal;
-use node_control::topology::{Node, Shape};
-use node_control::wait::{now, pause};
+use std::time::Duration;
 
-use crate::driver::LIMIT;
-use crate::is_interrupted;
-use crate::program_testbed::sharding::{Migration, create_cluster, set_node_timeout};
-use crate::program_testbed::{Testbed, address, execute, info};
+use anyhow::{Context, Result, bail, ensure};
+use node_control::topology::Node;
+
+use crate::scenario::sharding::{Migration, create_cluster, set_node_timeout};
+use crate::scenario::{Scenario, address, execute, info};
 
 /// A key on each of the three masters.
 const KEYS: [&str; 3] = ["{b}:visits", "{c}:visits", "{a}:visits"];
 
-/// How many poll intervals a master stays frozen at most. That is several of the client's timeouts.
-const FROZEN_POLLS: u32 = 160;
+/// How long a master stays frozen at most. That is several of the client's timeouts.
+const MAX_FREEZE: Duration = Duration::from_secs(8);
 
-pub(super) fn play(testbed: &mut Testbed<'_>) -> Result<()> {
-    testbed.step("start", "Three masters with a replica each form a cluster.");
-    let nodes = testbed.plan(Shape::Cluster)?;
-    testbed.start_nodes(&nodes)?;
-    create_cluster(testbed, &nodes)?;
+pub(super) fn play(scenario: &mut Scenario<'_>) -> Result<()> {
+    scenario.step("start", "Three masters with a replica each form a cluster.");
+    let nodes = scenario.testbed.nodes();
+    scenario.testbed.start(&nodes)?;
+    create_cluster(scenario, &nodes)?;
     let mut counters = KEYS.map(Counter::new);
 
-    testbed.step("routing", "Your client knows only node-0, and increments a counter on each master.");
-    testbed.start_program(&[["--node", &address(&nodes[0])], ["--give-up-after", "60000"]])?;
-    let round = |testbed: &mut Testbed<'_>, counters: &mut [Counter]| {
-        counters.iter_mut().try_for_each(|counter| counter.increment(testbed))
+    scenario.step("routing", "Your client knows only node-0, and increments a counter on each master.");
+    scenario.start_program(&[["--node", &address(&nodes[0])], ["--give-up-after", "60000"]])?;
+    let round = |scenario: &mut Scenario<'_>, counters: &mut [Counter]| {
+        counters.iter_mut().try_for_each(|counter| counter.increment(scenario))
     };
-    round(testbed, &mut counters)?;
-    without_moved(&nodes, || round(testbed, &mut counters))?;
-    testbed.observe("It sends each command straight to the slot's owner.");
+    round(scenario, &mut counters)?;
+    without_moved(&nodes, || round(scenario, &mut counters))?;
+    scenario.observe("It sends each command straight to the slot's owner.");
 
-    migrate(testbed, &nodes, &mut counters[1])?;
+    migrate(scenario, &nodes, &mut counters[1])?;
     // Windows has no signal that freezes a process.
     if cfg!(unix) {
-        freeze(testbed, &nodes[2], &mut counters[2])?;
+        freeze(scenario, &nodes[2], &mut counters[2])?;
     }
 
-    testbed.step("failover", "node-0 crashes, and your client keeps incrementing.");
+    scenario.step("failover", "node-0 crashes, and your client keeps incrementing.");
     set_node_timeout(&nodes, 2000)?;
-    testbed.wait_until_healthy(&nodes)?;
+    scenario.wait_until_healthy(&nodes)?;
     // Replication is asynchronous, and a write that is lost in the failover would not be the client's fault.
-    testbed.wait_for_replica(&nodes[0], "{b}:replicated")?;
-    testbed.crash(&nodes[0])?;
-    round(testbed, &mut counters)?;
-    testbed.observe("It has found node-3, the promoted replica.");
+    scenario.wait_for_replica(&nodes[0], "{b}:replicated")?;
+    scenario.testbed.crash(&nodes[0])?;
+    round(scenario, &mut counters)?;
+    scenario.observe("It has found node-3, the promoted replica.");
 
-    testbed.step("count", "The counters are read from their masters, and through your client.");
+    scenario.step("count", "The counters are read from their masters, and through your client.");
     for (counter, owner) in counters.iter_mut().zip([&nodes[3], &nodes[2], &nodes[2]]) {
         let read = format!("GET {}", counter.key);
-        counter.check(&testbed.wait(|_| execute(owner, &read))?.to_string())?;
-        testbed.program().type_line(&read);
-        counter.check(&read_reply(testbed)?)?;
+        counter.check(&scenario.wait(|| execute(owner, &read))?.to_string())?;
+        scenario.program().type_line(&read);
+        counter.check(&read_reply(scenario)?)?;
     }
-    testbed.observe("No acknowledged INCR is missing, and none was counted twice.");
+    scenario.observe("No acknowledged INCR is missing, and none was counted twice.");
     Ok(())
 }
 
 /// Moves a counter's slot from node-1 to node-2, one key at a time.
-fn migrate(testbed: &mut Testbed<'_>, nodes: &[Node], first: &mut Counter) -> Result<()> {
+fn migrate(scenario: &mut Scenario<'_>, nodes: &[Node], first: &mut Counter) -> Result<()> {
     let slot = execute(&nodes[1], &format!("CLUSTER KEYSLOT {}", first.key))?;
-    testbed.step("ASK", &format!("Slot {slot} migrates to node-2. One of its two keys has moved so far."));
+    scenario.step("ASK", &format!("Slot {slot} migrates to node-2. One of its two keys has moved so far."));
     let mut second = Counter::new("{c}:orders");
-    second.increment(testbed)?;
+    second.increment(scenario)?;
     let migration = Migration::begin(&nodes[1], &nodes[2], first.key)?;
     migration.move_key(first.key)?;
-    without_moved(nodes, || first.increment(testbed).and_then(|()| second.increment(testbed)))?;
-    testbed.observe("It follows ASK for that key, and still finds the other on node-1.");
+    without_moved(nodes, || first.increment(scenario).and_then(|()| second.increment(scenario)))?;
+    scenario.observe("It follows ASK for that key, and still finds the other on node-1.");
 
-    testbed.step("MOVED", "The migration finishes.");
+    scenario.step("MOVED", "The migration finishes.");
     migration.finish(&nodes[0])?;
     // The client may reload its slot table from any node.
-    testbed.wait_until_healthy(nodes)?;
-    first.increment(testbed)?;
-    without_moved(nodes, || second.increment(testbed))?;
-    testbed.observe("It follows MOVED, and remembers the new owner.");
+    scenario.wait_until_healthy(nodes)?;
+    first.increment(scenario)?;
+    without_moved(nodes, || second.increment(scenario))?;
+    scenario.observe("It follows MOVED, and remembers the new owner.");
     Ok(())
 }
 
@@ -92,22 +90,21 @@ fn without_moved(nodes: &[Node], action: impl FnOnce() -> Result<()>) -> Result<
 
 /// A frozen process still receives commands, and executes them when it resumes. So if the client repeats its
 /// `INCR` after the timeout, the counter shows it.
-fn freeze(testbed: &mut Testbed<'_>, master: &Node, counter: &mut Counter) -> Result<()> {
-    testbed.step("timeout", &format!("{} freezes during an INCR, and resumes later.", master.name));
-    testbed.signal(master, Signal::Stop)?;
-    testbed.program().type_line(&format!("INCR {}", counter.key));
-    let reply =
-        (0..FROZEN_POLLS).take_while(|_| !is_interrupted()).find_map(|_| testbed.program().read_line());
-    testbed.signal(master, Signal::Continue)?;
-    let reply = reply.map_or_else(|| read_reply(testbed), Ok)?;
+fn freeze(scenario: &mut Scenario<'_>, master: &Node, counter: &mut Counter) -> Result<()> {
+    scenario.step("timeout", &format!("{} freezes during an INCR, and resumes later.", master.name));
+    scenario.testbed.freeze(master)?;
+    scenario.program().type_line(&format!("INCR {}", counter.key));
+    let reply = scenario.testbed.wait(MAX_FREEZE, || scenario.program().read_line().context("no reply yet"));
+    scenario.testbed.resume(master)?;
+    let reply = reply.or_else(|_| read_reply(scenario))?;
     counter.record(&reply)?;
-    counter.increment(testbed)?;
-    testbed.observe(&format!("Your client prints {reply}, and does not repeat the command."));
+    counter.increment(scenario)?;
+    scenario.observe(&format!("Your client prints {reply}, and does not repeat the command."));
     Ok(())
 }
 
-fn read_reply(testbed: &mut Testbed<'_>) -> Result<String> {
-    testbed.wait(|testbed| testbed.program().read_line().context("your client prints no reply"))
+fn read_reply(scenario: &Scenario<'_>) -> Result<String> {
+    scenario.wait(|| scenario.program().read_line().context("your client prints no reply"))
 }
 
 /// A key that only the client increments, and the values that it may have.
@@ -126,16 +123,15 @@ impl Counter {
 
     /// Gives the client `INCR` commands until one is acknowledged. On a busy machine any may time out, and
     /// until a failover ends, another program on the dead master's port may accept them.
-    fn increment(&mut self, testbed: &mut Testbed<'_>) -> Result<()> {
-        let began = now();
-        while now() - began <= LIMIT {
-            testbed.program().type_line(&format!("INCR {}", self.key));
-            if self.record(&read_reply(testbed)?)? {
-                return Ok(());
+    fn increment(&mut self, scenario: &Scenario<'_>) -> Result<()> {
+        // The outer result says whether to stop.
+        scenario.wait(|| {
+            scenario.program().type_line(&format!("INCR {}", self.key));
+            match read_reply(scenario).and_then(|reply| self.record(&reply)) {
+                Ok(false) => bail!("your client answers every `INCR {}` with `(unknown)`", self.key),
+                result => Ok(result.map(drop)),
             }
-            pause();
-        }
-        bail!("your client answers every `INCR {}` with `(unknown)`", self.key)
+        })?
     }
 
     /// Records the reply to an `INCR`. Returns whether it is an acknowledgement.

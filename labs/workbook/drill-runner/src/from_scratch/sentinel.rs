@@ -6,11 +6,11 @@
 use std::fs;
 
 use anyhow::{Context, Result, ensure};
-use node_control::folders::log_path;
+use node_control::lifecycle;
 use node_control::lifecycle::sentinels::WATCHED;
-use node_control::topology::{Node, Shape};
+use node_control::topology::Node;
 
-use crate::program_testbed::{Testbed, address, execute, info};
+use crate::scenario::{Scenario, address, execute, info};
 
 /// The ID of the learner's sentinel, which is easy to find in the logs.
 const ID: &str = "1212121212121212121212121212121212121212";
@@ -30,67 +30,65 @@ struct Group {
     mine: Node,
 }
 
-pub(super) fn play(testbed: &mut Testbed<'_>) -> Result<()> {
-    lead(testbed)?;
+pub(super) fn play(scenario: &mut Scenario<'_>) -> Result<()> {
+    lead(scenario)?;
     // A sentinel that has voted waits long before its own attempt, so a new group is quicker.
-    testbed.stop();
-    vote(testbed)
+    scenario.stop();
+    lifecycle::forget_logs(scenario.testbed.repo, &scenario.testbed.nodes());
+    vote(scenario)
 }
 
-fn lead(testbed: &mut Testbed<'_>) -> Result<()> {
-    testbed.step("discovery", "Your sentinel and two real ones monitor a master with two replicas.");
-    let group = Group::start(testbed, MAJORITY, UNREACHABLE)?;
-    testbed.observe("Both real sentinels have found yours.");
+fn lead(scenario: &mut Scenario<'_>) -> Result<()> {
+    scenario.step("discovery", "Your sentinel and two real ones monitor a master with two replicas.");
+    let group = Group::start(scenario, MAJORITY, UNREACHABLE)?;
+    scenario.observe("Both real sentinels have found yours.");
 
-    testbed.step("election", "The master crashes. Only your sentinel has a quorum that it can reach.");
-    testbed.crash(&group.master)?;
-    let voter = testbed.wait(|testbed| {
-        let has_voted = |node: &&Node| {
-            let log = fs::read_to_string(log_path(testbed.repo, node)).unwrap_or_default();
-            log.contains(&format!("+vote-for-leader {ID}"))
-        };
+    scenario.step("election", "The master crashes. Only your sentinel has a quorum that it can reach.");
+    scenario.testbed.crash(&group.master)?;
+    let voter = scenario.wait(|| {
+        let has_voted = |node: &&Node| scenario.testbed.log(node).contains(&format!("+vote-for-leader {ID}"));
         group.real.iter().find(has_voted).context("no real sentinel has voted for yours")
     })?;
-    testbed.observe(&format!("{} has voted for your sentinel.", voter.name));
+    scenario.observe(&format!("{} has voted for your sentinel.", voter.name));
 
-    testbed.step("failover", "Your sentinel has to promote a replica, and announce it.");
-    let promoted = group.wait_for_promotion(testbed)?;
+    scenario.step("failover", "Your sentinel has to promote a replica, and announce it.");
+    let promoted = group.wait_for_promotion(scenario)?;
     for sentinel in group.real.iter().chain([&group.mine]) {
-        wait_until_named(testbed, sentinel, promoted)?;
+        wait_until_named(scenario, sentinel, promoted)?;
     }
-    testbed.wait_until_healthy(&group.replicas)?;
-    testbed
+    scenario.wait_until_healthy(&group.replicas)?;
+    scenario
         .observe(&format!("All three sentinels name {}, and the other replica follows it.", promoted.name));
     Ok(())
 }
 
-fn vote(testbed: &mut Testbed<'_>) -> Result<()> {
-    testbed.step("new group", "All start afresh. This time only the real sentinels can lead.");
-    let group = Group::start(testbed, UNREACHABLE, MAJORITY)?;
+fn vote(scenario: &mut Scenario<'_>) -> Result<()> {
+    scenario.step("new group", "All start afresh. This time only the real sentinels can lead.");
+    let group = Group::start(scenario, UNREACHABLE, MAJORITY)?;
 
-    testbed.step("vote", "sentinel-2 and the master crash, so sentinel-1 needs your vote.");
-    testbed.crash(&group.real[1])?;
-    testbed.crash(&group.master)?;
-    let promoted = group.wait_for_promotion(testbed)?;
-    testbed.observe(&format!("sentinel-1 was elected, and has promoted {}.", promoted.name));
+    scenario.step("vote", "sentinel-2 and the master crash, so sentinel-1 needs your vote.");
+    scenario.testbed.crash(&group.real[1])?;
+    scenario.testbed.crash(&group.master)?;
+    let promoted = group.wait_for_promotion(scenario)?;
+    scenario.observe(&format!("sentinel-1 was elected, and has promoted {}.", promoted.name));
 
-    testbed.step("adoption", "sentinel-1 announces the new configuration in its hellos.");
-    wait_until_named(testbed, &group.mine, promoted)?;
-    testbed.observe(&format!("Your sentinel sends clients to {}.", promoted.name));
+    scenario.step("adoption", "sentinel-1 announces the new configuration in its hellos.");
+    wait_until_named(scenario, &group.mine, promoted)?;
+    scenario.observe(&format!("Your sentinel sends clients to {}.", promoted.name));
     Ok(())
 }
 
 impl Group {
     /// Starts all processes, and waits until the sentinels know each other and the replicas.
-    fn start(testbed: &mut Testbed<'_>, my_quorum: &str, real_quorum: &str) -> Result<Group> {
-        let nodes = testbed.plan(Shape::Sentinel)?;
+    fn start(scenario: &mut Scenario<'_>, my_quorum: &str, real_quorum: &str) -> Result<Group> {
+        let nodes = scenario.testbed.nodes();
         let (data, real) = (&nodes[..3], &nodes[3..5]);
         let mine = Node { name: "your sentinel".into(), ..nodes[5].clone() };
-        testbed.start_nodes(data)?;
+        scenario.testbed.start(data)?;
 
-        let state = testbed.file("state");
+        let state = scenario.file("state");
         let _ = fs::remove_file(&state);
-        testbed.start_server_program(&[
+        scenario.start_server_program(&[
             ["--port", &mine.port.to_string()],
             ["--id", ID],
             ["--name", WATCHED],
@@ -103,19 +101,19 @@ impl Group {
         ])?;
         // The program cannot be asked whom it knows. But if it subscribes before the real sentinels start,
         // it receives the hellos by which they find each other.
-        testbed.wait(|_| {
+        scenario.wait(|| {
             let channels = execute(&data[0], "PUBSUB CHANNELS __sentinel__:hello")?.into_list()?;
             ensure!(!channels.is_empty(), "your sentinel has not subscribed to the master's hello channel");
             Ok(())
         })?;
 
-        testbed.start_nodes(real)?;
+        scenario.testbed.start(real)?;
         let timers = format!("down-after-milliseconds {DOWN_AFTER} failover-timeout {FAILOVER_TIMEOUT}");
         for node in real {
             execute(node, &format!("SENTINEL SET {WATCHED} quorum {real_quorum} {timers}"))?;
         }
         for node in real {
-            testbed.wait(|_| {
+            scenario.wait(|| {
                 let known = info(node, "sentinel", "master0")?;
                 ensure!(known.contains("slaves=2,sentinels=3"), "{} knows only {known}", node.name);
                 Ok(())
@@ -124,14 +122,14 @@ impl Group {
         Ok(Group { master: data[0].clone(), replicas: data[1..].to_vec(), real: real.to_vec(), mine })
     }
 
-    fn wait_for_promotion(&self, testbed: &mut Testbed<'_>) -> Result<&Node> {
+    fn wait_for_promotion(&self, scenario: &mut Scenario<'_>) -> Result<&Node> {
         let is_master = |node: &&Node| info(node, "replication", "role").is_ok_and(|role| role == "master");
-        testbed.wait(|_| self.replicas.iter().find(is_master).context("no replica has been promoted"))
+        scenario.wait(|| self.replicas.iter().find(is_master).context("no replica has been promoted"))
     }
 }
 
 /// Waits until a sentinel sends clients to this master.
-fn wait_until_named(testbed: &mut Testbed<'_>, sentinel: &Node, master: &Node) -> Result<()> {
+fn wait_until_named(scenario: &mut Scenario<'_>, sentinel: &Node, master: &Node) -> Result<()> {
     let question = format!("SENTINEL get-master-addr-by-name {WATCHED}");
-    testbed.wait_for_reply(sentinel, &question, &format!("127.0.0.1 {}", master.port))
+    scenario.wait_for_reply(sentinel, &question, &format!("127.0.0.1 {}", master.port))
 }

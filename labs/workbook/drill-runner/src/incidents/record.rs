@@ -1,19 +1,19 @@
-//! What happened in one stage, and whether it is acceptable.
+//! What happened in one schedule, and whether it is acceptable.
 //!
 //! Replication is asynchronous, so a failover may lose acknowledged writes (chapters 5 and 9, "What is
-//! lost"). But at a checkpoint every replica has all earlier writes. So a write may be lost only if the
-//! master that acknowledged it was replaced before the next checkpoint.
+//! lost"). But an incident ends only when every replica has all earlier writes. So a write may be lost only
+//! if the master that acknowledged it was replaced in the same incident.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use node_control::status::exercise_calls::Credit;
+use node_control::status::exercise_calls::Decision;
 use node_control::topology::Shape;
 use repository::exercise_id::ExerciseId;
 use serde::Deserialize;
 
-use crate::health::Problem;
-use crate::node_failure::NodeFailure;
+use crate::testbed::Problem;
+use crate::testbed::node_failure::NodeFailure;
 
 /// A write that takes this long counts as an outage, even if it succeeds.
 const SLOW_WRITE_MS: u64 = 250;
@@ -39,7 +39,7 @@ pub(crate) enum Outcome {
 
 /// What the client found when it read its lists back.
 #[derive(Clone, Debug, Default, Deserialize)]
-pub(crate) struct Account {
+pub(crate) struct ReadBack {
     /// The numbers of acknowledged writes that are missing.
     pub(crate) lost: Vec<usize>,
     /// The number of stored elements that were refused or never sent.
@@ -48,24 +48,24 @@ pub(crate) struct Account {
     pub(crate) misordered: usize,
 }
 
-/// The time from one checkpoint to the next: the start, or an incident and the recovery from it.
+/// A fault and the recovery from it. The start of the nodes counts as the first one.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Phase {
+pub(crate) struct Incident {
     /// The title, such as "node-0 crashes".
     pub(crate) title: String,
-    /// The numbers of the writes in this phase.
+    /// The numbers of the writes in this incident.
     pub(crate) writes: Range<usize>,
-    /// The ports and names of the masters at the end of the phase. Empty if its checkpoint was not reached.
+    /// The ports and names of the masters at the end of the incident. Empty if the nodes did not recover.
     pub(crate) masters: Vec<(u16, String)>,
-    /// The log lines about the learner's code during the phase.
-    pub(crate) credits: Vec<Credit>,
-    /// The exercises in which the learner's code ran during the phase.
+    /// The log lines about the learner's code during the incident.
+    pub(crate) decisions: Vec<Decision>,
+    /// The exercises in which the learner's code ran during the incident.
     pub(crate) ran: BTreeSet<ExerciseId>,
 }
 
 /// The acknowledged writes that were lost with a master that was replaced.
 pub(crate) struct Loss<'a> {
-    /// The title of the phase.
+    /// The title of the incident.
     pub(crate) incident: &'a str,
     pub(crate) master: &'a str,
     pub(crate) writes: Vec<&'a Write>,
@@ -76,10 +76,10 @@ pub(crate) struct Record {
     pub(crate) shape: Shape,
     /// Describes the real Redis server among the nodes, as in "node-5 is Redis 7.0.15".
     pub(crate) redis: Option<String>,
-    pub(crate) phases: Vec<Phase>,
+    pub(crate) incidents: Vec<Incident>,
     pub(crate) writes: Vec<Write>,
-    pub(crate) account: Option<Account>,
-    /// Why the last checkpoint was not reached, or why the client gave no final report.
+    pub(crate) read_back: Option<ReadBack>,
+    /// Why the nodes did not recover from the last incident, or why the client gave no final report.
     pub(crate) problem: Option<Problem>,
     /// The table of the nodes' roles, if they have not recovered from an incident.
     pub(crate) final_state: String,
@@ -90,25 +90,27 @@ pub(crate) struct Record {
 impl Record {
     /// Whether the nodes recovered from every incident with their data as promised.
     pub(crate) fn passes(&self) -> bool {
-        let is_intact = |account: &Account| account.unexpected + account.misordered == 0;
-        self.problem.is_none() && self.account.as_ref().is_some_and(is_intact) && self.forbidden_losses() == 0
+        let is_intact = |read_back: &ReadBack| read_back.unexpected + read_back.misordered == 0;
+        self.problem.is_none()
+            && self.read_back.as_ref().is_some_and(is_intact)
+            && self.forbidden_losses() == 0
     }
 
-    /// Whether the drill itself has failed, so that the stage says nothing about the learner's code.
+    /// Whether the drill itself has failed, so that the schedule says nothing about the learner's code.
     pub(crate) fn is_inconclusive(&self) -> bool {
         matches!(self.problem, Some(Problem::Operation(_)))
     }
 
-    /// The node that hung or panicked, if that ended the stage.
+    /// The node that hung or panicked, if that ended the schedule.
     pub(crate) fn node_failure(&self) -> Option<&NodeFailure> {
         if let Some(Problem::NodeFailed(failure)) = &self.problem { Some(failure) } else { None }
     }
 
-    /// Notes that these exercises have run in the current phase.
+    /// Notes that these exercises have run in the current incident.
     pub(crate) fn add_runs(&mut self, exercises: &[ExerciseId]) {
         self.ran.extend(exercises);
-        if let Some(phase) = self.phases.last_mut() {
-            phase.ran.extend(exercises);
+        if let Some(incident) = self.incidents.last_mut() {
+            incident.ran.extend(exercises);
         }
     }
 
@@ -121,7 +123,7 @@ impl Record {
     }
 
     pub(crate) fn lost(&self, writes: Range<usize>) -> impl Iterator<Item = &Write> {
-        let numbers = self.account.iter().flat_map(|account| &account.lost);
+        let numbers = self.read_back.iter().flat_map(|read_back| &read_back.lost);
         numbers.filter(move |number| writes.contains(number)).filter_map(|number| self.writes.get(*number))
     }
 
@@ -138,10 +140,10 @@ impl Record {
     /// One loss for each master that was replaced. It may have no writes.
     pub(crate) fn allowed_losses(&self) -> Vec<Loss<'_>> {
         let mut losses = Vec::new();
-        for (before, phase) in self.phases.iter().zip(self.phases.iter().skip(1)) {
-            for (port, name) in before.masters.iter().filter(|master| !phase.masters.contains(master)) {
-                let lost = self.lost(phase.writes.clone()).filter(|write| write.port == *port);
-                losses.push(Loss { incident: &phase.title, master: name, writes: lost.collect() });
+        for (before, incident) in self.incidents.iter().zip(self.incidents.iter().skip(1)) {
+            for (port, name) in before.masters.iter().filter(|master| !incident.masters.contains(master)) {
+                let lost = self.lost(incident.writes.clone()).filter(|write| write.port == *port);
+                losses.push(Loss { incident: &incident.title, master: name, writes: lost.collect() });
             }
         }
         losses
@@ -150,7 +152,7 @@ impl Record {
     /// The number of lost writes that no failover explains.
     pub(crate) fn forbidden_losses(&self) -> usize {
         let allowed: usize = self.allowed_losses().iter().map(|loss| loss.writes.len()).sum();
-        self.account.as_ref().map_or(0, |account| account.lost.len()) - allowed
+        self.read_back.as_ref().map_or(0, |read_back| read_back.lost.len()) - allowed
     }
 }
 
@@ -165,20 +167,20 @@ impl Record {
             outcome: if number == 4 { Outcome::Failed } else { Outcome::Acknowledged },
             port: if number < 5 { 7000 } else { 7001 },
         };
-        let phase = |title: &str, writes, port, name: &str| Phase {
+        let incident = |title: &str, writes, port, name: &str| Incident {
             title: title.into(),
             writes,
             masters: vec![(port, name.into())],
-            ..Phase::default()
+            ..Incident::default()
         };
         Record {
             shape: Shape::Sentinel,
-            phases: vec![
-                phase("start", 0..2, 7000, "master"),
-                phase("master crashes", 2..7, 7001, "replica-1"),
+            incidents: vec![
+                incident("start", 0..2, 7000, "master"),
+                incident("master crashes", 2..7, 7001, "replica-1"),
             ],
             writes: (0..9).map(write).collect(),
-            account: Some(Account { lost: lost.to_vec(), ..Account::default() }),
+            read_back: Some(ReadBack { lost: lost.to_vec(), ..ReadBack::default() }),
             ..Record::default()
         }
     }
@@ -211,17 +213,17 @@ mod tests {
     }
 
     #[test]
-    fn a_lost_write_without_a_failover_fails_the_drill_stage() {
+    fn a_lost_write_without_a_failover_fails_the_drill_schedule() {
         let mut record = Record::example(&[3]);
-        record.phases[1].masters = record.phases[0].masters.clone();
+        record.incidents[1].masters = record.incidents[0].masters.clone();
         assert!(!record.passes());
     }
 
     #[test]
-    fn duplicate_writes_or_an_incomplete_run_fail_the_drill_stage() {
-        let duplicate = Some(Account { misordered: 1, ..Account::default() });
-        assert!(!Record { account: duplicate, ..Record::example(&[]) }.passes());
-        assert!(!Record { account: None, ..Record::example(&[]) }.passes());
+    fn duplicate_writes_or_an_incomplete_run_fail_the_drill_schedule() {
+        let duplicate = Some(ReadBack { misordered: 1, ..ReadBack::default() });
+        assert!(!Record { read_back: duplicate, ..Record::example(&[]) }.passes());
+        assert!(!Record { read_back: None, ..Record::example(&[]) }.passes());
         assert!(!Record { problem: Some(Problem::NoSuccessor), ..Record::example(&[]) }.passes());
     }
 }

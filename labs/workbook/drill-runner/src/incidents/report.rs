@@ -4,36 +4,37 @@ use std::collections::BTreeSet;
 
 use colored::Colorize;
 use node_control::programs::mine::{Author, listed};
-use node_control::status::exercise_calls::Credit;
+use node_control::status::exercise_calls::Decision;
 use repository::exercise_id::ExerciseId;
 use repository::exercises::Exercise;
 
-use crate::record::{Loss, Phase, Record};
-use crate::{Scope, stages};
+use super::record::{Incident, Loss, Record};
+use super::schedule;
+use crate::options::Scope;
 
-/// If more exercises than this have run in one phase, they are listed without their titles.
+/// If more exercises than this have run in one incident, they are listed without their titles.
 const MAX_TITLES: usize = 4;
 
-/// A stage's title, such as "A cluster of six (node-5 is Redis 7.0.15)".
+/// A schedule's title, such as "A cluster of six (node-5 is Redis 7.0.15)".
 pub(crate) fn title(record: &Record) -> String {
     let redis = record.redis.as_ref().map_or(String::new(), |redis| format!(" ({redis})"));
     format!("A {}{redis}", record.shape.label())
 }
 
 /// The log lines that credit the learner's code, in order. Identical messages from several nodes are merged.
-pub(crate) fn log_lines(credits: &BTreeSet<Credit>) -> Vec<String> {
-    let mut decisions: Vec<(&str, BTreeSet<&str>)> = Vec::new();
-    for Credit { node, message, .. } in credits {
-        match decisions.iter_mut().find(|(other, _)| other == message) {
+pub(crate) fn log_lines(decisions: &BTreeSet<Decision>) -> Vec<String> {
+    let mut merged: Vec<(&str, BTreeSet<&str>)> = Vec::new();
+    for Decision { node, message, .. } in decisions {
+        match merged.iter_mut().find(|(other, _)| other == message) {
             Some((_, nodes)) => drop(nodes.insert(node)),
-            None => decisions.push((message, BTreeSet::from([&**node]))),
+            None => merged.push((message, BTreeSet::from([&**node]))),
         }
     }
     let line = |(message, nodes)| format!("{}: {message}", Vec::<&str>::from_iter(nodes).join(", "));
-    decisions.into_iter().map(line).collect()
+    merged.into_iter().map(line).collect()
 }
 
-/// The report of all stages. `elsewhere` has the exercises that ran in the experiments, and `authors` says
+/// The report of all schedules. `elsewhere` has the exercises that ran in the experiments, and `authors` says
 /// who wrote each exercise of the drill.
 pub(crate) fn render(
     records: &[Record],
@@ -61,23 +62,23 @@ fn table(record: &Record) -> String {
             + "\n"
     };
     let mut text = row(["what happened", "outage", "acknowledged", "lost", "new master"]);
-    for (index, phase) in record.phases.iter().enumerate() {
-        // The client keeps writing for a moment after the last checkpoint.
-        let is_last = index + 1 == record.phases.len();
-        let writes = phase.writes.start..if is_last { record.writes.len() } else { phase.writes.end };
+    for (index, incident) in record.incidents.iter().enumerate() {
+        // The client keeps writing for a moment after the last recovery.
+        let is_last = index + 1 == record.incidents.len();
+        let writes = incident.writes.start..if is_last { record.writes.len() } else { incident.writes.end };
         let outage = match record.outage(writes.clone()) {
             0 => "-".to_string(),
-            millis if phase.masters.is_empty() => format!("> {}", seconds(millis)),
+            millis if incident.masters.is_empty() => format!("> {}", seconds(millis)),
             millis => seconds(millis),
         };
         let lost =
-            record.account.as_ref().map_or("?".into(), |_| record.lost(writes.clone()).count().to_string());
+            record.read_back.as_ref().map_or("?".into(), |_| record.lost(writes.clone()).count().to_string());
         let is_new =
-            |master: &&(u16, String)| index > 0 && !record.phases[index - 1].masters.contains(master);
+            |master: &&(u16, String)| index > 0 && !record.incidents[index - 1].masters.contains(master);
         let promoted: Vec<&str> =
-            phase.masters.iter().filter(is_new).map(|(_, name)| name.as_str()).collect();
+            incident.masters.iter().filter(is_new).map(|(_, name)| name.as_str()).collect();
         text += &row([
-            &phase.title,
+            &incident.title,
             &outage,
             &record.acknowledged(writes).to_string(),
             &lost,
@@ -87,7 +88,7 @@ fn table(record: &Record) -> String {
     text
 }
 
-/// The lost writes of all stages, and why the promises allow each loss.
+/// The lost writes of all schedules, and why the promises allow each loss.
 pub(crate) fn losses(records: &[Record]) -> String {
     let mut text = String::new();
     for Loss { incident, master, writes: lost } in records.iter().flat_map(Record::allowed_losses) {
@@ -106,7 +107,8 @@ pub(crate) fn losses(records: &[Record]) -> String {
 /// so the call counts place the others: once if they ran from the start, or else at each incident that ran
 /// them.
 fn decisions(record: &Record, authors: &[(Exercise, Author)]) -> String {
-    let logged = |phase: &Phase| phase.credits.iter().flat_map(Credit::deciders).collect::<BTreeSet<_>>();
+    let logged =
+        |incident: &Incident| incident.decisions.iter().flat_map(Decision::deciders).collect::<BTreeSet<_>>();
     let titles = |ids: &BTreeSet<ExerciseId>| -> Vec<String> {
         let is_chosen = |exercise: &&Exercise| ids.contains(&exercise.id);
         let chosen = Vec::from_iter(authors.iter().map(|(exercise, _)| exercise).filter(is_chosen));
@@ -124,15 +126,15 @@ fn decisions(record: &Record, authors: &[(Exercise, Author)]) -> String {
         let row = |(index, line)| format!("    {:<26}  {line}\n", if index == 0 { label } else { "" });
         lines.iter().enumerate().map(row).collect()
     };
-    let Some((start, incidents)) = record.phases.split_first() else { return String::new() };
+    let Some((start, incidents)) = record.incidents.split_first() else { return String::new() };
     let all_logged: BTreeSet<_> = incidents.iter().flat_map(logged).collect();
     let written = authors.iter().filter(|(_, author)| *author != Author::Reference);
     let written: BTreeSet<_> = written.map(|(exercise, _)| exercise.id).collect();
     let unlogged = &written - &all_logged;
     let mut text = rows("from the start", titles(&(&start.ran & &unlogged)));
-    for phase in incidents {
-        let counted = &(&phase.ran & &unlogged) - &start.ran;
-        text += &rows(&phase.title, titles(&(&logged(phase) | &counted)));
+    for incident in incidents {
+        let counted = &(&incident.ran & &unlogged) - &start.ran;
+        text += &rows(&incident.title, titles(&(&logged(incident) | &counted)));
     }
     if text.is_empty() { text } else { format!("\n    Your code decided:\n{text}") }
 }
@@ -167,7 +169,7 @@ fn other_drills(ran: &BTreeSet<ExerciseId>, authors: &[(Exercise, Author)], scop
     let written = authors.iter().filter(|(_, author)| *author != Author::Reference);
     let ids = written.map(|(exercise, _)| exercise.id).filter(|id| !ran.contains(id));
     let elsewhere: Vec<_> =
-        ids.filter_map(|id| Some((stages::drill_for(id).filter(|drill| *drill != scope)?, id))).collect();
+        ids.filter_map(|id| Some((schedule::drill_for(id).filter(|drill| *drill != scope)?, id))).collect();
     let line = |group: &[(Scope, ExerciseId)]| {
         let ids = listed(&Vec::from_iter(group.iter().map(|(_, id)| *id)));
         let drill = if let Scope::Lab(lab) = group[0].0 { lab.to_string() } else { "all".into() };
@@ -206,7 +208,9 @@ mod tests {
             "1:X 1 # +vote x, voted by your code (5.1)",
             "1:X 2 * read by your code (5.2), for the first time",
         ];
-        record.phases[1].credits.extend(log.iter().filter_map(|line| Credit::parse("sentinel-1", line)));
+        record.incidents[1]
+            .decisions
+            .extend(log.iter().filter_map(|line| Decision::parse("sentinel-1", line)));
         record.ran.insert(ExerciseId::new(5, 1));
         terminal::plain(&render(&[record], &BTreeSet::new(), &authors, Scope::Lab(5)))
     }
@@ -236,14 +240,16 @@ mod tests {
         // A reshard counts as a run of 8.7, whoever wrote it.
         authors.push((exercise("8.7", "Migrating"), Author::Reference));
         let mut record = Record::example(&[]);
-        record.phases[0].ran = [ExerciseId::new(3, 2), ExerciseId::new(5, 1)].into();
+        record.incidents[0].ran = [ExerciseId::new(3, 2), ExerciseId::new(5, 1)].into();
         record.add_runs(&[
             ExerciseId::new(3, 2),
             ExerciseId::new(3, 6),
             ExerciseId::new(5, 1),
             ExerciseId::new(8, 7),
         ]);
-        record.phases[1].credits.extend(Credit::parse("sentinel-1", "1:X 1 # x, voted by your code (5.1)"));
+        record.incidents[1]
+            .decisions
+            .extend(Decision::parse("sentinel-1", "1:X 1 # x, voted by your code (5.1)"));
         let expected = "
     Your code decided:
     from the start              3.2 Feeding
@@ -253,7 +259,7 @@ mod tests {
         assert_eq!(decisions(&record, &authors), expected);
         for id in ["0.1", "0.2", "0.3", "1.4", "1.6"] {
             authors.push((exercise(id, ""), Author::Learner));
-            record.phases[0].ran.insert(ExerciseId::of(id));
+            record.incidents[0].ran.insert(ExerciseId::of(id));
         }
         let many = decisions(&record, &authors);
         assert!(many.contains("from the start              0.1 to 0.3, 1.4, 1.6, 3.2\n"), "{many}");

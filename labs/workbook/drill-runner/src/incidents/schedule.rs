@@ -8,19 +8,19 @@ use node_control::topology::{Plan, Shape};
 use repository::exercise_id::ExerciseId;
 use terminal::say;
 
-use crate::Scope;
+use crate::options::Scope;
 
-/// A group of nodes, and the incidents that happen to them.
-pub(crate) struct Stage {
+/// A group of nodes, and the faults that happen to them.
+pub(crate) struct Schedule {
     pub(crate) plan: Plan,
     /// The version of the real Redis server among the nodes: "Redis 7.0.15".
     pub(crate) redis: Option<String>,
-    /// The incidents, each with the sentence that announces it.
-    pub(crate) incidents: Vec<(Incident, &'static str)>,
+    /// The faults, each with the sentence that announces it.
+    pub(crate) faults: Vec<(Fault, &'static str)>,
 }
 
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Incident {
+pub(crate) enum Fault {
     /// The connections between the master and its replicas break.
     Disconnect,
     /// This replica crashes, and starts again at once.
@@ -42,36 +42,36 @@ pub(crate) enum Incident {
     Repair,
 }
 
-const SENTINEL_FAILOVER: (Incident, &str) =
-    (Incident::Crash, "The master crashes. Three sentinels have to notice, agree, and promote a replica.");
-const CLUSTER_FAILOVER: (Incident, &str) = (
-    Incident::Crash,
+const SENTINEL_FAILOVER: (Fault, &str) =
+    (Fault::Crash, "The master crashes. Three sentinels have to notice, agree, and promote a replica.");
+const CLUSTER_FAILOVER: (Fault, &str) = (
+    Fault::Crash,
     "A master of the cluster crashes. The others have to notice, and its replica has to win an election.",
 );
-const RESHARD: (Incident, &str) = (
-    Incident::Reshard,
+const RESHARD: (Fault, &str) = (
+    Fault::Reshard,
     "Slots migrate to another master while the client writes. The client has to follow the redirections.",
 );
-const REJOIN: (Incident, &str) =
-    (Incident::Repair, "The old master starts again. It has to become a replica of the new one.");
+const REJOIN: (Fault, &str) =
+    (Fault::Repair, "The old master starts again. It has to become a replica of the new one.");
 
 /// The drill of one lab.
-pub(crate) fn of_lab(lab: u32) -> Result<Stage> {
-    let incidents = match lab {
+pub(crate) fn of_lab(lab: u32) -> Result<Schedule> {
+    let faults = match lab {
         0 => vec![(
-            Incident::Restart("replica"),
+            Fault::Restart("replica"),
             "The replica crashes and starts again. All bytes between the two nodes pass through your code.",
         )],
         1 => vec![(
-            Incident::Restart("replica"),
+            Fault::Restart("replica"),
             "The replica crashes and starts again. It has to complete the handshake, load a snapshot, and follow the stream.",
         )],
         2 => vec![(
-            Incident::Disconnect,
+            Fault::Disconnect,
             "The connection between master and replica breaks. Can the replica resynchronise partially?",
         )],
         3 => vec![(
-            Incident::Restart("replica-1"),
+            Fault::Restart("replica-1"),
             "The replica in the middle of the tree crashes and starts again. Two others depend on it.",
         )],
         4 | 5 => vec![SENTINEL_FAILOVER],
@@ -79,46 +79,46 @@ pub(crate) fn of_lab(lab: u32) -> Result<Stage> {
         8 => vec![RESHARD, CLUSTER_FAILOVER],
         10 => bail!("lab 10 has no code that a node runs. Try: cargo workbook drill all"),
         11 => vec![
-            (Incident::Switchover, "An operator promotes a replica with CLUSTER FAILOVER."),
-            (Incident::Switchover, "The operator switches back."),
-            (Incident::Switchover, "A third manual failover follows. The masters have to vote again."),
+            (Fault::Switchover, "An operator promotes a replica with CLUSTER FAILOVER."),
+            (Fault::Switchover, "The operator switches back."),
+            (Fault::Switchover, "A third manual failover follows. The masters have to vote again."),
             (
-                Incident::MoveAndCrash,
+                Fault::MoveAndCrash,
                 "A replica moves to another shard, whose master crashes at once. The right replica has to win.",
             ),
             REJOIN,
             (
-                Incident::Rebuild,
+                Fault::Rebuild,
                 "A master comes back with an empty disk. Its replica has to keep the data, and take over.",
             ),
         ],
         _ => bail!("there is no lab {lab}. Labs 0 to 9, 11 and 12 have a drill"),
     };
     let plan = Plan { shape: Shape::of_chapter(lab), mine: vec![lab], ..Plan::default() };
-    Ok(Stage { plan, redis: None, incidents })
+    Ok(Schedule { plan, redis: None, faults })
 }
 
 /// `drill all`, with the learner's code of these labs.
-pub(crate) fn capstone(labs: &[u32]) -> Vec<Stage> {
+pub(crate) fn capstone(labs: &[u32]) -> Vec<Schedule> {
     let redis = installed_redis();
-    let stage = |shape, redis_node, incidents| {
+    let schedule = |shape, redis_node, faults| {
         let redis_node = redis.is_some().then_some(redis_node);
         let plan = Plan { shape, redis_node, mine: labs.to_vec(), ..Plan::default() };
-        Stage { plan, redis: redis.clone(), incidents }
+        Schedule { plan, redis: redis.clone(), faults }
     };
     let disconnect =
-        (Incident::Disconnect, "The master's replication links break. The replicas have to catch up.");
+        (Fault::Disconnect, "The master's replication links break. The replicas have to catch up.");
     let partition = (
-        Incident::Partition,
+        Fault::Partition,
         "A master is cut off from all other nodes. It has to stop accepting writes, and its replica has to take over.",
     );
-    let heal = (Incident::Repair, "The partition heals. The old master has to give up its slots.");
+    let heal = (Fault::Repair, "The partition heals. The old master has to give up its slots.");
     // Redis gets roles that depend on the learner's decisions: it replicates from the relay, and in the
     // cluster it is the replica that asks for votes during the partition. Any version from 7.0 on can
     // replicate from our nodes and to them.
     vec![
-        stage(Shape::SentinelTree, 3, vec![disconnect, SENTINEL_FAILOVER, REJOIN]),
-        stage(Shape::Cluster, 5, vec![RESHARD, CLUSTER_FAILOVER, REJOIN, partition, heal]),
+        schedule(Shape::SentinelTree, 3, vec![disconnect, SENTINEL_FAILOVER, REJOIN]),
+        schedule(Shape::Cluster, 5, vec![RESHARD, CLUSTER_FAILOVER, REJOIN, partition, heal]),
     ]
 }
 

@@ -1,5 +1,6 @@
 //! The learner's program, as a process that cannot outlive the drill.
 
+use std::cell::RefCell;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Write};
 use std::path::{Path, PathBuf};
@@ -21,7 +22,7 @@ pub(crate) struct Executable {
 /// A running program. Dropping it also kills its children, because a command such as `go run` is only the
 /// parent of the real program.
 pub(crate) struct Running {
-    child: Child,
+    child: RefCell<Child>,
     stdout: Receiver<String>,
     log: File,
     /// Leads the program's process group, and kills the group when its own input closes. That happens even
@@ -71,7 +72,7 @@ impl Running {
             }
         });
         Ok(Running {
-            child,
+            child: RefCell::new(child),
             stdout,
             log,
             #[cfg(unix)]
@@ -79,18 +80,19 @@ impl Running {
         })
     }
 
-    pub(crate) fn exit_status(&mut self) -> Option<ExitStatus> {
-        self.child.try_wait().ok().flatten()
+    pub(crate) fn exit_status(&self) -> Option<ExitStatus> {
+        self.child.borrow_mut().try_wait().ok().flatten()
     }
 
     pub(crate) fn type_line(&self, line: &str) {
         let _ = (&self.log).write_all(format!("> {line}\n").as_bytes());
-        let mut stdin = self.child.stdin.as_ref().expect("standard input is piped");
+        let child = self.child.borrow();
+        let mut stdin = child.stdin.as_ref().expect("standard input is piped");
         // If the program has exited, the wait for its reply reports that.
         let _ = stdin.write_all(format!("{line}\n").as_bytes());
     }
 
-    /// The next line of standard output, if it arrives within one poll interval.
+    /// The next line of standard output, if it arrives within a moment.
     pub(crate) fn read_line(&self) -> Option<String> {
         self.stdout.recv_timeout(PAUSE).ok()
     }
@@ -98,12 +100,13 @@ impl Running {
 
 impl Drop for Running {
     fn drop(&mut self) {
+        let child = self.child.get_mut();
         // `wait` closes the watchdog's input first.
         #[cfg(unix)]
         let _ = self.watchdog.wait();
         #[cfg(not(unix))]
-        let _ = Command::new("taskkill").args(["/F", "/T", "/PID", &self.child.id().to_string()]).output();
-        let _ = self.child.kill();
-        let _ = self.child.wait();
+        let _ = Command::new("taskkill").args(["/F", "/T", "/PID", &child.id().to_string()]).output();
+        let _ = child.kill();
+        let _ = child.wait();
     }
 }

@@ -3,13 +3,13 @@
 use anyhow::Result;
 use node_control::topology::Node;
 
-use super::{Testbed, execute};
+use super::{Scenario, execute};
 
 /// The slots of node-0, node-1 and node-2.
 const SLOTS: [&str; 3] = ["0 5460", "5461 10922", "10923 16383"];
 
 /// Makes a cluster of six nodes that have just been started. node-3 replicates node-0, and so on.
-pub(crate) fn create_cluster(testbed: &mut Testbed<'_>, nodes: &[Node]) -> Result<()> {
+pub(crate) fn create_cluster(scenario: &Scenario<'_>, nodes: &[Node]) -> Result<()> {
     // A short timeout makes the heartbeats frequent, so the nodes agree sooner.
     set_node_timeout(nodes, 2000)?;
     for (master, slots) in nodes.iter().zip(SLOTS) {
@@ -24,9 +24,9 @@ pub(crate) fn create_cluster(testbed: &mut Testbed<'_>, nodes: &[Node]) -> Resul
     }
     for (master, replica) in nodes.iter().zip(&nodes[SLOTS.len()..]) {
         let id = execute(master, "CLUSTER MYID")?;
-        testbed.wait_for_reply(replica, &format!("CLUSTER REPLICATE {id}"), "OK")?;
+        scenario.wait_for_reply(replica, &format!("CLUSTER REPLICATE {id}"), "OK")?;
     }
-    testbed.wait_until_healthy(nodes)?;
+    scenario.wait_until_healthy(nodes)?;
     // A frozen master must not be replaced, unless a scenario shortens this again.
     set_node_timeout(nodes, 60_000)
 }

@@ -1,13 +1,9 @@
-//! A process that has hung or panicked, which ends its stage or experiment.
-
-mod watchdog;
+//! A process that has hung or panicked, which ends its schedule or experiment.
 
 use std::fmt;
 use std::fs::File;
 use std::io::{Read, Seek, SeekFrom};
 use std::path::Path;
-
-pub(crate) use self::watchdog::{Pulse, Watchdog};
 
 /// How many bytes at the end of a log are searched for a panic, which a backtrace may follow.
 const TAIL: u64 = 64 * 1024;
@@ -33,7 +29,7 @@ pub(crate) enum Cause {
 
 impl Cause {
     /// The crash that Rust's runtime has reported at the end of this log.
-    fn in_log(path: &Path) -> Option<Cause> {
+    pub(super) fn in_log(path: &Path) -> Option<Cause> {
         let mut file = File::open(path).ok()?;
         file.seek(SeekFrom::Start(file.metadata().ok()?.len().saturating_sub(TAIL))).ok()?;
         let mut tail = Vec::new();

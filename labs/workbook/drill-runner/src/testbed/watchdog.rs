@@ -2,7 +2,7 @@
 //!
 //! The lab's tests find most such answers before any node starts. This catches those that they miss.
 //!
-//! One thread watches all stages and experiments, because they share the machine's memory. Killing a process
+//! One thread watches all testbeds, because they share the machine's memory. Killing a process
 //! ends every wait for it, so those waits need not know about hangs.
 
 use std::io::{ErrorKind, Read};
@@ -17,17 +17,20 @@ use node_control::discovery::pid_files;
 use node_control::folders::log_path;
 use node_control::process::{self, Signal};
 use node_control::topology::Node;
-use node_control::wait::{now, pause, wait_until};
+use node_control::wait::{PAUSE, now, sleep};
 use repository::repo::Repo;
 
-use super::{Cause, NodeFailure};
-use crate::is_interrupted;
+use super::node_failure::{Cause, NodeFailure};
+use crate::cleanup::is_interrupted;
 
 /// How long a node may be silent. An experiment freezes one for up to 9 s, and a busy machine adds more.
 const NODE_TIMEOUT: Duration = Duration::from_secs(25);
 
 /// A client gets longer, so that it is not blamed for waiting for a node that hangs.
 const CLIENT_TIMEOUT: Duration = Duration::from_secs(35);
+
+/// The time between two looks at all processes.
+const ROUND: Duration = Duration::from_millis(100);
 
 /// A longer round counts as this long. Whatever stalled the watchdog has probably stalled the nodes too.
 const MAX_ROUND: Duration = Duration::from_secs(1);
@@ -57,7 +60,7 @@ pub(crate) enum Pulse {
     Log,
 }
 
-/// Watches the processes of one stage or experiment, until it is dropped.
+/// Watches the processes of one testbed, until it is dropped.
 pub(crate) struct Watchdog {
     group: u64,
 }
@@ -102,7 +105,10 @@ impl Watchdog {
         watched().iter_mut().filter(|one| is_own_node(one)).for_each(|one| one.is_questioned = true);
 
         let is_settled = || !watched().iter().any(|one| is_own_node(one) && one.is_questioned);
-        wait_until(u32::MAX, || is_interrupted() || is_settled() || self.failure().is_some());
+        // This needs no timeout, because the watchdog kills a node that stays silent.
+        while !(is_interrupted() || is_settled() || self.failure().is_some()) {
+            sleep(PAUSE);
+        }
         self.failure()
     }
 }
@@ -120,8 +126,7 @@ fn watched() -> MutexGuard<'static, Vec<Watched>> {
 fn watch() {
     loop {
         let began = now();
-        pause();
-        pause();
+        sleep(ROUND);
 
         let mut all = watched();
         all.iter_mut().for_each(Watched::read_pid_file);

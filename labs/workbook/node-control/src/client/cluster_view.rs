@@ -10,11 +10,13 @@ pub(crate) const SLOTS: u16 = 16384;
 /// What one member reports about itself and the others.
 #[derive(Debug)]
 pub struct View {
+    /// Whether its `cluster_state` is `ok`.
     pub serves: bool,
     pub(crate) current_epoch: u64,
     /// The member's `INFO replication` reply.
     pub(crate) replication: String,
     pub(crate) keys: u64,
+    /// Its `CLUSTER NODES` reply.
     pub rows: Vec<NodeLine>,
 }
 

@@ -80,7 +80,7 @@ impl Drop for BuildAhead {
         let _ = kill_process_group(group, Signal::KILL);
         let _ = builder.wait();
         // The compilers are not our children, so we can only poll for their exit.
-        wait_until(10, || test_kill_process_group(group).is_err());
+        wait_until(Duration::from_millis(500), || test_kill_process_group(group).is_err());
     }
 }
 

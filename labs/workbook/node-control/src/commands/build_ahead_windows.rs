@@ -13,6 +13,7 @@ impl BuildAhead {
     pub(crate) fn resume(&mut self) {}
 }
 
-pub(crate) fn run(_: &Repo) -> Result<()> {
+/// Fails, because there is no background build.
+pub fn run(_: &Repo) -> Result<()> {
     bail!("building ahead works on macOS and Linux. On Windows, use WSL")
 }

@@ -22,13 +22,13 @@ use crate::process::{self, Signal};
 use crate::programs::{self, Programs};
 use crate::topology::without::{Missing, Without};
 use crate::topology::{Node, Plan, Shape};
-use crate::wait::{end_of_input, wait_until};
+use crate::wait::{EXIT_LIMIT, end_of_input, wait_until};
 use crate::{copies, discovery, locks, partition, ports, shell, status};
 
 /// Runs a subcommand.
 pub fn run(repo: &Repo, task: &Task) -> Result<()> {
     // `--watch` also shows what a fault causes at once.
-    let logs = logs::Follower::new();
+    let logs = logs::Follower::from_now();
     let watch_or_suggest = |then: &WatchOption| {
         if then.watch {
             return status::watch(repo, logs);
@@ -178,7 +178,7 @@ fn stop_drill_processes(repo: &Repo) -> usize {
     let pids = folders.iter().flat_map(|folder| process::programs_below(folder));
     let killed = Vec::from_iter(pids.filter(|&pid| process::signal(pid, Signal::Kill).is_ok()));
     for &pid in &killed {
-        wait_until(40, || process::has_exited(pid) != Some(false));
+        wait_until(EXIT_LIMIT, || process::has_exited(pid) != Some(false));
         say!("  stopped process {pid} of a drill");
     }
     killed.len()

@@ -30,7 +30,7 @@ use crate::programs::book_server::{self, BookServer, ENGLISH};
 use crate::programs::{self, Programs};
 use crate::status::advice;
 use crate::topology::{Node, Plan, Shape};
-use crate::wait::{send_at_end_of_input, wait_until};
+use crate::wait::{EXIT_LIMIT, send_at_end_of_input, wait_until};
 use crate::{locks, ports};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
@@ -66,7 +66,7 @@ impl Drop for Processes {
             drop(process.child.stdin.take());
         }
         for process in self.0.iter_mut().rev() {
-            wait_until(40, || process.has_exited());
+            wait_until(EXIT_LIMIT, || process.has_exited());
             let _ = process.child.kill();
             let _ = process.child.wait();
         }

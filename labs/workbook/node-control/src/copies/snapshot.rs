@@ -5,6 +5,7 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use tempfile::NamedTempFile;
@@ -12,10 +13,10 @@ use tempfile::NamedTempFile;
 use super::Source;
 use crate::client::{self, ErrorReply};
 use crate::process;
-use crate::wait::{READY_TRIES, wait_until};
+use crate::wait::wait_until;
 
-/// How many poll intervals a snapshot may take: 30 s.
-const SAVE_POLLS: u32 = 4 * READY_TRIES;
+/// How long a snapshot may take.
+const SAVE_LIMIT: Duration = Duration::from_secs(30);
 
 /// Writes a new snapshot of this node to `to`. Returns the reason if the node provides none, and fails if we
 /// cannot write the copy.
@@ -81,7 +82,7 @@ fn wait_for_child(port: u16) -> Result<()> {
     };
 
     let mut state = Ok(true);
-    wait_until(SAVE_POLLS, || {
+    wait_until(SAVE_LIMIT, || {
         state = is_busy();
         !matches!(state, Ok(true))
     });

@@ -12,11 +12,12 @@ use crate::folders::{log_path, nodes_folder};
 use crate::process::{self, Candidate};
 use crate::topology::{Node, Plan, Shape};
 
+/// The PID file of the node with this name.
 pub fn pid_path(repo: &Repo, name: &str) -> PathBuf {
     nodes_folder(repo).join(format!("{name}.pid"))
 }
 
-pub fn write_pid_file(repo: &Repo, node: &Node, pid: u32) -> Result<()> {
+pub(crate) fn write_pid_file(repo: &Repo, node: &Node, pid: u32) -> Result<()> {
     Ok(repo::write(&pid_path(repo, &node.name), &format!("{pid}\n"))?)
 }
 
@@ -27,7 +28,7 @@ pub(crate) fn started(repo: &Repo, node: &Node) -> Option<u32> {
 }
 
 /// Like [`started`], but also finds a node that the reader has restarted by hand in its own folder.
-pub fn running(repo: &Repo, node: &Node) -> Option<u32> {
+pub(crate) fn running(repo: &Repo, node: &Node) -> Option<u32> {
     let folder = nodes_folder(repo).join(&node.name);
     // Searching all processes is slow, so first check that anything listens.
     started(repo, node)

@@ -5,6 +5,7 @@
 
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
+use std::time::Duration;
 
 use anyhow::{Result, bail};
 use processes::Process;
@@ -15,10 +16,10 @@ use terminal::say;
 use super::section_servers::SectionServers;
 use crate::folders::{SCRATCH_PREFIX, TEST_FOLDER};
 use crate::process;
-use crate::wait::{READY_TRIES, wait_until};
+use crate::wait::{SETTLE_LIMIT, wait_until};
 
-/// How many poll intervals a server gets before it is killed.
-const GRACE_POLLS: u32 = 20;
+/// How long a server gets before it is killed.
+const GRACE_LIMIT: Duration = Duration::from_secs(1);
 
 /// The servers that run in scratch folders.
 pub(crate) fn running(repo: &Repo) -> Vec<Process> {
@@ -42,12 +43,12 @@ pub(crate) fn stop(repo: &Repo) -> Result<usize> {
     let servers = with_forks(repo);
     let have_exited = || processes::still_running(&servers).is_empty();
     servers.iter().for_each(Process::terminate);
-    if !wait_until(GRACE_POLLS, have_exited) {
+    if !wait_until(GRACE_LIMIT, have_exited) {
         // A master may be waiting for a replica that an experiment has cut off, or be unable to save.
         for server in processes::still_running(&servers) {
             let _ = kill_process(server.pid, Signal::KILL);
         }
-        wait_until(READY_TRIES, have_exited);
+        wait_until(SETTLE_LIMIT, have_exited);
     }
     if let Some(Process { line, pid, .. }) = processes::still_running(&servers).first() {
         bail!("cannot stop `{line}` (process {pid}), which runs in a scratch folder");

@@ -12,7 +12,7 @@ use crate::folders::log_path;
 use crate::process::log_tail;
 use crate::programs::Programs;
 use crate::topology::Node;
-use crate::wait::{READY_TRIES, wait_until};
+use crate::wait::{SETTLE_LIMIT, wait_until};
 
 /// A member's flags. The node timeout is short, so that users can watch a failover happen.
 pub(crate) const FLAGS: [&str; 4] = ["--cluster-enabled", "yes", "--cluster-node-timeout", "5000"];
@@ -44,7 +44,7 @@ pub fn make_cluster(repo: &Repo, programs: &Programs, nodes: &[Node], replicas: 
             Err(error) => error.downcast_ref().map(ErrorReply::code) == Some("NOAUTH"),
         }
     };
-    wait_until(READY_TRIES, || nodes.iter().all(is_ready));
+    wait_until(SETTLE_LIMIT, || nodes.iter().all(is_ready));
     Ok(())
 }
 

@@ -5,7 +5,7 @@ use std::{fs, io};
 
 use crate::client;
 use crate::topology::Node;
-use crate::wait::{READY_TRIES, wait_until};
+use crate::wait::{SETTLE_LIMIT, wait_until};
 
 /// The master's name in the sentinels' configuration.
 pub const WATCHED: &str = "mymaster";
@@ -58,5 +58,5 @@ pub(crate) fn wait_until_met(sentinels: &[Node], replicas: usize) {
         let count = |name: &str| client::value(&fields, name).and_then(|value| value.parse::<usize>().ok());
         count("num-other-sentinels") >= Some(sentinels.len() - 1) && count("num-slaves") >= Some(replicas)
     };
-    wait_until(READY_TRIES, || sentinels.iter().all(knows_all));
+    wait_until(SETTLE_LIMIT, || sentinels.iter().all(knows_all));
 }

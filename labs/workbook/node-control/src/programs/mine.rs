@@ -188,8 +188,11 @@ pub fn authors(repo: &Repo, lab: &Lab) -> Result<Vec<(Exercise, Author)>> {
 /// Who wrote the code that a node runs for an exercise.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Author {
+    /// The learner has written all its bodies.
     Learner,
+    /// The learner has written some of its bodies.
     Both,
+    /// The learner has written none.
     Reference,
 }
 

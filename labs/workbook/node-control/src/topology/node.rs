@@ -9,14 +9,17 @@ use super::{BUS_PORT_OFFSET, listed};
 /// A node and how it is started.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
 pub struct Node {
+    /// Such as `replica-1`. The node's log and folder have this name too.
     pub name: String,
     /// The offset of this node's port from the first node's port.
     pub number: u16,
+    /// The port for clients.
     pub port: u16,
     /// For a replica, the port of its master.
     pub replica_of: Option<u16>,
     /// For a sentinel, the port of the master that it monitors.
     pub watches: Option<u16>,
+    /// Whether the node runs in cluster mode.
     pub in_cluster: bool,
     /// For a data node, whether it has an AOF and a configuration file.
     pub is_durable: bool,
@@ -69,6 +72,7 @@ impl Node {
     }
 }
 
+/// Splits nodes into the sentinels and the others.
 pub fn watchers_and_data(nodes: &[Node]) -> (Vec<Node>, Vec<Node>) {
     nodes.iter().cloned().partition(|node| node.watches.is_some())
 }

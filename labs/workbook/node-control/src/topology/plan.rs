@@ -16,7 +16,9 @@ use crate::folders::nodes_folder;
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Plan {
+    /// The initial topology.
     pub shape: Shape,
+    /// Whether every other node is a real redis-server.
     pub with_redis: bool,
     /// The number of the one node that is a real redis-server in `drill all`.
     pub redis_node: Option<u16>,
@@ -151,6 +153,7 @@ impl Plan {
         toml::from_str(&fs::read_to_string(path(repo)).ok()?).ok()
     }
 
+    /// Stores the plan, so that later commands find its nodes.
     pub fn save(&self, repo: &Repo) -> Result<()> {
         let text = toml::to_string(self).context("cannot save the shape")?;
         Ok(repo::write(&path(repo), &text)?)

@@ -29,8 +29,11 @@ pub fn runs_outside(exercise: ExerciseId) -> Option<&'static str> {
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Without {
+    /// A promise that the user has named.
     Promise {
+        /// The chapter that makes it.
         chapter: u32,
+        /// Its name, as `--without` takes it.
         name: String,
     },
     /// A riddle. Its promise is not stored, because the user can read the plan next to the logs.

@@ -36,7 +36,9 @@ fn promises(repo: &Repo, lab: &Lab, exercises: &[Exercise]) -> Result<BTreeMap<S
 /// How a known mistake fails. See the fields of [`Mistake`].
 #[derive(Clone, Default, PartialEq)]
 pub struct Failure {
+    /// What the verdict recognises the mistake by.
     pub fingerprint: String,
+    /// The checksum of the failing run.
     pub run: Option<String>,
 }
 

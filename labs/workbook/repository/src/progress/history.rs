@@ -16,6 +16,7 @@ use crate::repo::{Lab, Repo};
 
 pub(crate) type Digests = BTreeMap<String, u64>;
 
+/// The stored history of a lab.
 pub fn read(repo: &Repo, lab: &Lab) -> History {
     History::read(&repo.path(HISTORY), lab.id)
 }
@@ -25,6 +26,7 @@ pub fn selection(repo: &Repo, lab: &Lab) -> Vec<ExerciseId> {
     read(repo, lab).selection.iter().map(|id| ExerciseId::of(id)).collect()
 }
 
+/// Changes that history.
 pub fn edit<T>(repo: &Repo, lab: &Lab, change: impl FnOnce(&mut History) -> T) -> Result<T> {
     History::edit(&repo.path(HISTORY), lab.id, change).with_context(|| format!("cannot write to {HISTORY}"))
 }

@@ -72,6 +72,7 @@ pub enum LastScore {
     #[default]
     #[serde(rename = "")]
     Never,
+    /// The exercise was scored, with this result.
     #[serde(untagged)]
     Was(State),
 }

@@ -1,40 +1,40 @@
 use node_control::programs::Programs;
 
 use super::*;
-use crate::node_failure::{Cause, NodeFailure};
-use crate::promises::{Attack, Hang, targets};
-use crate::verdict;
+use crate::answers::verdict;
+use crate::experiments::{Conditions, Hang, load};
+use crate::testbed::node_failure::{Cause, NodeFailure};
 
 fn ids(texts: &[&str]) -> Vec<ExerciseId> {
     texts.iter().map(|text| ExerciseId::of(text)).collect()
 }
 
-/// The targets of a learner who has written these exercises, with every promise kept.
-fn kept(written: &[&str]) -> Vec<Target> {
-    let mut targets = targets(&Repo::find().unwrap(), &[5], &ids(written)).unwrap();
-    for trial in targets.iter_mut().flat_map(|target| &mut target.trials) {
-        (trial.finding, trial.folder) = (Finding::Kept, "no-logs".into());
+/// The promises of a learner who has written these exercises, with every promise kept.
+fn kept(written: &[&str]) -> Vec<TestedPromise> {
+    let mut promises = load(&Repo::find().unwrap(), &[5], &ids(written)).unwrap();
+    for experiment in promises.iter_mut().flat_map(|promise| &mut promise.experiments) {
+        (experiment.verdict, experiment.folder) = (Verdict::Kept, "no-logs".into());
     }
-    targets
+    promises
 }
 
-fn trial_of<'a>(targets: &'a mut [Target], id: &str) -> &'a mut Trial {
-    let mut trials = targets.iter_mut().flat_map(|target| &mut target.trials);
-    trials.find(|trial| trial.under_test.contains(&ExerciseId::of(id))).unwrap()
+fn experiment_of<'a>(promises: &'a mut [TestedPromise], id: &str) -> &'a mut Experiment {
+    let mut experiments = promises.iter_mut().flat_map(|promise| &mut promise.experiments);
+    experiments.find(|experiment| experiment.under_test.contains(&ExerciseId::of(id))).unwrap()
 }
 
-fn broken() -> Finding {
-    Finding::Broken(vec!["It led.".into()])
+fn broken() -> Verdict {
+    Verdict::Broken(vec!["It led.".into()])
 }
 
-fn failed(cause: Cause) -> Finding {
-    Finding::NodeFailed(NodeFailure { name: "sentinel-1".into(), cause })
+fn failed(cause: Cause) -> Verdict {
+    Verdict::NodeFailed(NodeFailure { name: "sentinel-1".into(), cause })
 }
 
 /// The report of a drill without incidents, on one line.
-fn report(targets: &[Target], failing: &[&str]) -> String {
-    let text = render(&Repo::find().unwrap(), targets, &[], &ids(failing))
-        + &verdict::render(&[], targets, &[], "logs".as_ref());
+fn report(promises: &[TestedPromise], failing: &[&str]) -> String {
+    let text = render(&Repo::find().unwrap(), promises, &[], &ids(failing))
+        + &verdict::render(&[], promises, &[], "logs".as_ref());
     Vec::from_iter(terminal::plain(&text).split_whitespace()).join(" ")
 }
 
@@ -46,10 +46,10 @@ fn an_exercise_that_passes_is_not_blamed_if_a_failing_one_ran_in_the_same_nodes(
         (&["5.1", "5.2"], &["5.1", "5.2"], "5.1"),
         (&["5.2"], &["5.1"], "5.1"),
     ] {
-        let mut targets = kept(&["5.1"]);
-        let trial = trial_of(&mut targets, "5.1");
-        (trial.finding, trial.calls) = (broken(), ids(calls));
-        let text = report(&targets, failing);
+        let mut promises = kept(&["5.1"]);
+        let experiment = experiment_of(&mut promises, "5.1");
+        (experiment.verdict, experiment.calls) = (broken(), ids(calls));
+        let text = report(&promises, failing);
         assert!(text.contains(&format!("✗ one vote per epoch ({expected}): broken.")), "{text}");
         assert_eq!(text.contains("5.1"), expected == "5.1", "{text}");
     }
@@ -57,18 +57,18 @@ fn an_exercise_that_passes_is_not_blamed_if_a_failing_one_ran_in_the_same_nodes(
 
 #[test]
 fn of_several_exercises_under_test_only_the_failing_one_is_blamed() {
-    let mut targets = kept(&["2.3", "3.6"]);
-    let trial = trial_of(&mut targets, "2.3");
-    assert_eq!(blame::suspects(trial, &ids(&["3.6"])), ids(&["3.6"]));
-    assert_eq!(blame::suspects(trial, &[]), ids(&["2.3", "3.6"]));
+    let mut promises = kept(&["2.3", "3.6"]);
+    let experiment = experiment_of(&mut promises, "2.3");
+    assert_eq!(blame::suspects(experiment, &ids(&["3.6"])), ids(&["3.6"]));
+    assert_eq!(blame::suspects(experiment, &[]), ids(&["2.3", "3.6"]));
 }
 
 #[test]
 fn a_hang_or_a_panic_is_not_called_a_broken_promise() {
     for (cause, expected) in [(Cause::Hang, "stopped answering"), (Cause::Panic("x.rs".into()), "panicked")] {
-        let mut targets = kept(&["5.1"]);
-        trial_of(&mut targets, "5.1").finding = failed(cause);
-        let text = report(&targets, &["5.5"]);
+        let mut promises = kept(&["5.1"]);
+        experiment_of(&mut promises, "5.1").verdict = failed(cause);
+        let text = report(&promises, &["5.5"]);
         assert!(text.contains(&format!("✗ one vote per epoch (5.5): sentinel-1 {expected}")), "{text}");
         assert!(text.contains(&format!("A node {expected}.")) && text.contains("were skipped"), "{text}");
         assert!(!text.to_lowercase().contains("broken") && !text.contains("inconclusive"), "{text}");
@@ -77,32 +77,32 @@ fn a_hang_or_a_panic_is_not_called_a_broken_promise() {
 
 #[test]
 fn no_experiment_starts_after_a_hang() {
-    let (mut targets, hang) = (kept(&["5.1"]), Hang::default());
+    let (mut promises, hang) = (kept(&["5.1"]), Hang::default());
     hang.note(Some(&NodeFailure { name: "master".into(), cause: Cause::Hang }));
-    let trial = trial_of(&mut targets, "5.1");
-    *trial = trial.decided(&Repo::find().unwrap(), &Programs::default(), &hang);
-    assert!(report(&targets, &[]).contains("1 promise not tested: the drill ended when a node hung."));
-    assert!(!Attack { failing: &[], wants_logs: true, hang: &hang }.needs_incidents(&[]));
+    let experiment = experiment_of(&mut promises, "5.1");
+    *experiment = experiment.decided(&Repo::find().unwrap(), &Programs::default(), &hang);
+    assert!(report(&promises, &[]).contains("1 promise not tested: the drill ended when a node hung."));
+    assert!(!Conditions { failing: &[], wants_logs: true, hang: &hang }.needs_incidents(&[]));
 }
 
 #[test]
 fn a_broken_promise_skips_the_incidents_unless_their_logs_are_wanted_for_another_exercise() {
-    for (finding, failing, wants_logs, expected) in [
-        (Finding::Kept, &["5.2"][..], false, true),
+    for (verdict, failing, wants_logs, expected) in [
+        (Verdict::Kept, &["5.2"][..], false, true),
         (broken(), &["5.2"], true, false),
         (broken(), &["5.2", "5.5"], false, false),
         (broken(), &["5.2", "5.5"], true, true),
     ] {
-        let trial = Trial { finding, ..trial_of(&mut kept(&["5.2"]), "5.2").clone() };
-        let attack = Attack { failing: &ids(failing), wants_logs, hang: &Hang::default() };
-        assert_eq!(attack.needs_incidents(&[trial]), expected, "{failing:?}, {wants_logs}");
+        let experiment = Experiment { verdict, ..experiment_of(&mut kept(&["5.2"]), "5.2").clone() };
+        let attack = Conditions { failing: &ids(failing), wants_logs, hang: &Hang::default() };
+        assert_eq!(attack.needs_incidents(&[experiment]), expected, "{failing:?}, {wants_logs}");
     }
 }
 
 #[test]
 fn a_suggestion_leaves_the_promise_and_the_damage_to_the_prediction() {
-    let targets = kept(&["5.2"]);
-    let text = suggestion(&targets, &[&Exercise { id: ExerciseId::of("5.2"), ..Exercise::default() }]);
+    let promises = kept(&["5.2"]);
+    let text = suggestion(&promises, &[&Exercise { id: ExerciseId::of("5.2"), ..Exercise::default() }]);
     assert!(text.contains("Predict") && text.contains("just the quorum"), "{text}");
     assert!(!text.contains("majority") && !text.contains("halves"), "{text}");
 }

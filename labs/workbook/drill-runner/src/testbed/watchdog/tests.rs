@@ -1,5 +1,7 @@
 use std::net::TcpListener;
 
+use node_control::wait::wait_until;
+
 use super::*;
 
 /// A node that accepts a connection only when the test does.
@@ -37,7 +39,7 @@ fn a_silent_node_hangs_after_the_timeout_and_a_late_answer_clears_it() {
     assert!(node.rounds(1, 1, MAX_ROUND));
 
     drop(node.listener.accept().unwrap());
-    assert!(wait_until(1200, || !node.rounds(1, 1, Duration::ZERO)));
+    assert!(wait_until(Duration::from_secs(60), || !node.rounds(1, 1, Duration::ZERO)));
 }
 
 #[test]
@@ -71,7 +73,7 @@ fn verdict(command: [&str; 2]) -> Option<Cause> {
     let mut child = Command::new(command[0]).arg(command[1]).stdin(Stdio::piped()).spawn().unwrap();
     let watchdog = Watchdog::start(&Repo::find().unwrap(), &[]);
     watchdog.add("The client", child.id(), Path::new("no.log"), Pulse::Log);
-    let has_exited = wait_until(2400, || child.try_wait().unwrap().is_some());
+    let has_exited = wait_until(Duration::from_secs(120), || child.try_wait().unwrap().is_some());
     let _ = child.kill();
     child.wait().unwrap();
     watchdog.failure().filter(|_| has_exited).map(|failure| failure.cause)

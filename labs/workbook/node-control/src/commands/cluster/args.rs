@@ -6,6 +6,7 @@ use super::UpOptions;
 
 /// The `cluster` subcommands.
 #[derive(Subcommand)]
+#[expect(missing_docs, reason = "clap documents the flattened options, and would print a comment on them")]
 pub enum Task {
     /// Start the nodes that are not running
     ///

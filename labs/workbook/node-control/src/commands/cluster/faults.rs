@@ -11,7 +11,7 @@ use crate::process::{self, Signal};
 use crate::status::node_status::{self, NodeStatus, Unavailable};
 use crate::status::{self, advice, combined};
 use crate::topology::{Node, Plan};
-use crate::wait::{READY_TRIES, wait_until};
+use crate::wait::{SETTLE_LIMIT, wait_until};
 use crate::{client, copies, lifecycle, locks, partition, ports};
 
 /// The roles by which a node can be selected.
@@ -75,10 +75,10 @@ fn select(repo: &Repo, subject: &Subject, name: &str) -> Result<Victim> {
 
 fn crash(repo: &Repo, Victim { pid, node, .. }: &Victim) -> Result<()> {
     if let Some(node) = node {
-        return lifecycle::crash_process(repo, node, *pid);
+        return lifecycle::crash(repo, node, *pid);
     }
     process::signal(*pid, Signal::Kill)?;
-    wait_until(READY_TRIES, || discovery::servers(repo).iter().all(|other| other.pid != *pid));
+    wait_until(SETTLE_LIMIT, || discovery::servers(repo).iter().all(|other| other.pid != *pid));
     Ok(())
 }
 
@@ -95,7 +95,7 @@ fn report(repo: &Repo, Victim { name, pid, port, node }: &Victim) {
 
     // A process that has just exited may hold its sockets a moment longer.
     if let Some(node) = node
-        && !wait_until(ports::RELEASE_POLLS, || !client::accepts(node.port))
+        && !wait_until(ports::RELEASE_LIMIT, || !client::accepts(node.port))
     {
         say!("  Meanwhile, {}. {}", combined::other_listener(node), combined::STRAY_CONNECTIONS);
     }

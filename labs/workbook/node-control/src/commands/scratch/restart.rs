@@ -13,7 +13,7 @@ use crate::lifecycle::storage;
 use crate::logs::action_log;
 use crate::process::log_tail;
 use crate::topology::Plan;
-use crate::wait::{READY_TRIES, wait_until};
+use crate::wait::{START_LIMIT, wait_until};
 use crate::{client, discovery, ports};
 
 /// Saves the commands of the servers among these steps.
@@ -44,7 +44,7 @@ pub(crate) fn missing(repo: &Repo, is_wanted: impl Fn(u16) -> bool) -> Result<()
         action_log::record(repo, "up", [port]);
         let log = folder.join(log);
         let mut child = setup::start_server(&command, &log, &folder, &search_path(repo)?)?;
-        wait_until(4 * READY_TRIES, || client::accepts(port) || !matches!(child.try_wait(), Ok(None)));
+        wait_until(START_LIMIT, || client::accepts(port) || !matches!(child.try_wait(), Ok(None)));
         ensure!(client::accepts(port), "{port} has not started.\n{}", log_tail(&log));
         say!("  Restarted {port} with the set-up's options, and only the data that it had saved.");
         may_lose_keys |= client::ask(port, "INFO").is_ok_and(|info| {

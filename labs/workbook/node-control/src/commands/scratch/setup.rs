@@ -11,7 +11,7 @@ use terminal::say;
 
 use crate::client;
 use crate::process::{self, log_tail};
-use crate::wait::pause;
+use crate::wait::{PAUSE, sleep};
 
 /// A server of the set-up. It keeps running after this program has exited.
 struct Server<'a> {
@@ -84,7 +84,7 @@ fn finish(command: &str, child: &mut Child, servers: &mut [Server<'_>]) -> Resul
             ensure!(status.success(), "the set-up has failed at `{command}`");
             return Ok(());
         }
-        pause();
+        sleep(PAUSE);
     }
 }
 
