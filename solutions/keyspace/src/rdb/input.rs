@@ -14,6 +14,7 @@ pub(super) struct Input {
     at: usize,
     /// The number of bytes consumed since the start of the file.
     position: u64,
+    /// The checksum of the bytes before `pending`. Adding each small item separately would be slower.
     sum: Crc64,
     string: Option<Partial>,
     longest_string: u64,
@@ -48,6 +49,7 @@ impl Input {
 
     /// Appends new bytes, and drops the consumed ones.
     pub(super) fn push(&mut self, bytes: &[u8]) {
+        self.sum.update(&self.pending[..self.at]);
         self.pending.drain(..self.at);
         self.at = 0;
         self.pending.extend_from_slice(bytes);
@@ -60,7 +62,7 @@ impl Input {
     /// Discards the unconsumed bytes, and returns their number.
     pub(super) fn take_rest(&mut self) -> usize {
         let rest = self.pending.len() - self.at;
-        self.at = self.pending.len();
+        self.pending.truncate(self.at);
         rest
     }
 
@@ -70,7 +72,9 @@ impl Input {
 
     /// The checksum of the bytes consumed so far.
     pub(super) fn sum(&self) -> u64 {
-        self.sum.value()
+        let mut sum = self.sum;
+        sum.update(&self.pending[..self.at]);
+        sum.value()
     }
 
     fn rest(&self) -> &[u8] {
@@ -78,8 +82,6 @@ impl Input {
     }
 
     fn skip(&mut self, count: usize) {
-        let taken = &self.pending[self.at..self.at + count];
-        self.sum.update(taken);
         self.at += count;
         self.position += count as u64;
     }
