@@ -8,13 +8,13 @@
 //! This module is a state machine: events are methods of [`Context`], and [`Output`]s come out. It has no
 //! access to the data set, sockets or files, and asks its host, the [`Node`](crate::Node), instead. The
 //! layers of chapters 1 to 3 make the decisions, which are the learner's exercises, and this module applies
-//! them.
+//! them. The links to the chapters work while `cargo workbook start` serves the book.
 //!
-//! | layer | decides | chapter in `book/src` |
+//! | layer | decides | explained in |
 //! |---|---|---|
-//! | [`one_replica`] | handshake, transfer, stream, `REPLICAOF` (1.1 to 1.9) | `ch01-one-replica.md` |
-//! | [`offsets`] | backlog, `PSYNC`, timeouts, `WAIT` (2.1 to 2.9) | `ch02-offsets.md` |
-//! | [`trees`] | cursors, shared snapshots, relaying, replication IDs (3.1 to 3.8) | `ch03-trees.md` |
+//! | [`one_replica`] | handshake, transfer, stream, `REPLICAOF` (1.1 to 1.9) | [chapter 1] |
+//! | [`offsets`] | backlog, `PSYNC`, timeouts, `WAIT` (2.1 to 2.9) | [chapter 2] |
+//! | [`trees`] | cursors, shared snapshots, relaying, replication IDs (3.1 to 3.8) | [chapter 3] |
 //!
 //! # States
 //!
@@ -36,8 +36,8 @@
 //! # A full synchronisation
 //!
 //! This is the simulator's recording `book/src/traces/ch01-log.json`, shortened, with the states added. Times
-//! are in milliseconds. redis-1 is the master, and `visits` is 7 at the start. The steps are explained in
-//! `book/src/ch01-one-replica.md#six-steps`.
+//! are in milliseconds. redis-1 is the master, and `visits` is 7 at the start. Chapter 1 explains
+//! [the steps].
 //!
 //! ```text
 //!    8  redis-2 → redis-1  PSYNC ? -1                 redis-2 has no position to continue from
@@ -100,6 +100,10 @@
 //! | `heartbeat` | keepalives and timeouts |
 //! | `info`, `invariants` | what `INFO` and `ROLE` show; what must hold after every event |
 //!
+//! [chapter 1]: http://localhost:3000/ch01-one-replica.html
+//! [chapter 2]: http://localhost:3000/ch02-offsets.html
+//! [chapter 3]: http://localhost:3000/ch03-trees.html
+//! [the steps]: http://localhost:3000/ch01-one-replica.html#six-steps
 //! [`one_replica`]: crate::layers::one_replica
 //! [`offsets`]: crate::layers::offsets
 //! [`trees`]: crate::layers::trees

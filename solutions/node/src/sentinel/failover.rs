@@ -352,7 +352,8 @@ impl Sentinel {
         }
     }
 
-    /// Aborts the failover. No instance has been changed permanently at this point.
+    /// Aborts the failover. The group keeps its master, although the chosen replica may have got `SLAVEOF NO
+    /// ONE`.
     pub(super) fn give_up(&mut self, name: &str, event: &'static str) {
         self.cancel_handover(name);
         let key = self.masters[name].key;

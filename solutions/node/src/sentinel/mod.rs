@@ -7,12 +7,13 @@
 //! The [`Sentinel`] is a state machine: ticks, connection events and replies go in, and [`Output`]s come out.
 //! The node executes them in order, and handles the sockets, the file and the clients (see `node::sentinel`),
 //! so all of this also runs in the simulator. The layers of chapters 4 and 5 make the decisions, which are
-//! the learner's exercises, and this module applies them.
+//! the learner's exercises, and this module applies them. The links to the chapters work while `cargo
+//! workbook start` serves the book.
 //!
 //! - [`crate::layers::watching`], exercises 4.1 to 4.9: probes, discovery, SDOWN, ODOWN and TILT. See
-//!   `book/src/ch04-is-the-master-down.md`.
+//!   [chapter 4].
 //! - [`crate::layers::failover`], exercises 5.1 to 5.8: votes, the choice of a replica, the stages and the
-//!   configuration epochs. See `book/src/ch05-failing-over.md`.
+//!   configuration epochs. See [chapter 5].
 //!
 //! The [`safeguards`](crate::layers::safeguards) add decisions that Redis does not make, and are not
 //! exercises.
@@ -35,7 +36,7 @@
 //! | `Rewire` | the other replicas that are up follow it | reconfigures the rest after a timeout |
 //! | `SwitchOver` | `switch_master` has rebuilt the group around the new master | |
 //!
-//! `book/src/ch05-failing-over.md#step-by-step` explains the stages. An operator's `SENTINEL FAILOVER` needs
+//! Chapter 5 explains [the stages]. An operator's `SENTINEL FAILOVER` needs
 //! neither ODOWN nor votes. With `COORDINATED` it does need the votes, and asks the master to hand over.
 //!
 //! # A failover
@@ -98,6 +99,10 @@
 //! | `commands`, `instance_fields` | the subcommands of `SENTINEL`, and their replies |
 //! | `settings`, `own_settings` | the settings, and their lines in the file |
 //! | `events`, `scripts`, `date` | events, notification and reconfiguration scripts, and dates in the log |
+//!
+//! [chapter 4]: http://localhost:3000/ch04-is-the-master-down.html
+//! [chapter 5]: http://localhost:3000/ch05-failing-over.html
+//! [the stages]: http://localhost:3000/ch05-failing-over.html#step-by-step
 //!
 //! # Differences from Redis
 //!

@@ -21,6 +21,15 @@ const GUIDES: [&str; 4] = ["README.md", "labs/README.md", "labs/clients/README.m
 /// The program that names a page to read during the first build, when no book is served yet.
 const LAUNCHER: &str = "labs/workbook/launch/src/main.rs";
 
+/// The module documentation that links to the chapters.
+const MODULE_PAGES: [&str; 5] = [
+    "solutions/node/src/replication/mod.rs",
+    "solutions/node/src/sentinel/mod.rs",
+    "solutions/node/src/cluster/mod.rs",
+    "solutions/node/src/cluster/bus/mod.rs",
+    "solutions/node/src/migrate/mod.rs",
+];
+
 /// The default address of the served book.
 const SERVED: &str = "http://localhost:3000/";
 
@@ -31,11 +40,12 @@ pub(super) fn check(workspace: &Workspace, pages: &Pages) -> Vec<Problem> {
     }
 
     let mut problems = Vec::new();
-    for name in GUIDES.into_iter().chain([LAUNCHER]) {
+    for name in GUIDES.into_iter().chain(MODULE_PAGES).chain([LAUNCHER]) {
         let file = workspace.root.join(name);
         let Ok(text) = std::fs::read_to_string(&file) else { continue };
         let (folder, links) = match name {
             LAUNCHER => (workspace.root.as_path(), page_paths(&text)),
+            _ if MODULE_PAGES.contains(&name) => (workspace.root.as_path(), served_addresses(&text)),
             _ => (file.parent().expect("below the root"), markdown_links(&text)),
         };
 
@@ -62,6 +72,12 @@ fn markdown_links(text: &str) -> Vec<(usize, String)> {
 fn page_paths(text: &str) -> Vec<(usize, String)> {
     let path = Regex::new(r"book/src/[\w-]+\.md").expect("a fixed pattern");
     path.find_iter(text).map(|found| (found.start(), found.as_str().into())).collect()
+}
+
+/// The addresses in the served book that a text has, each with its byte offset.
+fn served_addresses(text: &str) -> Vec<(usize, String)> {
+    let address = |offset: usize| text[offset..].split_whitespace().next().unwrap_or_default().into();
+    text.match_indices(SERVED).map(|(offset, _)| (offset, address(offset))).collect()
 }
 
 /// Why a link into the book is dead or leads to a template. A relative `target` begins at `folder`.

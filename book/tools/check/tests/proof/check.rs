@@ -232,15 +232,21 @@ fn a_guides_link_to_a_template_or_a_missing_section_is_reported() {
     book.write("README.md", &format!("{}{valid}", broken.concat()));
     book.write("labs/README.md", "[x](../book/src/0.md#t)\n");
     book.write("labs/workbook/launch/src/main.rs", "\"Read book/src/a.md, or book/src/0.md\"\n");
+    book.write("solutions/node/src/migrate/mod.rs", "//! [x]: http://localhost:3000/a.html#three\n");
 
     let problems = book.check(&[Part::Links]);
-    assert_eq!(problems.len(), links.len() + 2, "{problems:#?}");
+    assert_eq!(problems.len(), links.len() + 3, "{problems:#?}");
     for (index, (_, what)) in links.iter().enumerate() {
         one(&problems[index..=index], &format!("README.md:{}: ", index + 1), what);
     }
-    let (of_labs, of_launcher) = problems[links.len()..].split_at(1);
-    one(of_labs, "labs/README.md:1: ", "link to http://localhost:3000/0.html#t");
-    one(of_launcher, "labs/workbook/launch/src/main.rs:1: ", "`book/src/0.md` leads to a template");
+    for (file, what) in [
+        ("labs/README.md:1: ", "link to http://localhost:3000/0.html#t"),
+        ("solutions/node/src/migrate/mod.rs:1: ", "has no `#three`"),
+        ("labs/workbook/launch/src/main.rs:1: ", "`book/src/0.md` leads to a template"),
+    ] {
+        let own = problems.iter().filter(|problem| problem.replace('\\', "/").starts_with(file));
+        one(&Vec::from_iter(own.cloned()), file, what);
+    }
 }
 
 #[test]
