@@ -9,14 +9,12 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, anyhow, bail};
 use regions::region;
 use repository::exercise_id::ExerciseId;
-use repository::exercises::{self, Exercise};
 use repository::lab_name::LabName;
-use repository::progress::{Progress, history};
 use repository::repo::{self, Repo};
-use repository::{backup, evening_route, scoring, source};
+use repository::{backup, evening_route, exercises, source};
 use terminal::say;
 
-use crate::{answers, score};
+use crate::answers;
 
 /// The file that holds the path of an exercise's checkpoint.
 fn pointer(repo: &Repo, id: ExerciseId) -> PathBuf {
@@ -64,24 +62,6 @@ pub(crate) fn undo(repo: &Repo, name: LabName) -> Result<()> {
     evening_route::record_undo(repo, id)
 }
 
-/// Scores the restored answer, or the progress would keep the result of the discarded code. A pass takes one
-/// line, so that the experiment's output stays on the screen.
-pub(crate) fn score_restored(repo: &Repo, name: LabName) -> Result<()> {
-    let (lab, Exercise { id, .. }) = exercises::find(repo, name)?;
-    scoring::failing_now(repo, &lab, vec![id])?;
-
-    let progress = Progress::load(repo)?;
-    if history::stale(repo, &lab, &progress)?.contains(&id) {
-        // The lab does not compile, and the compiler has just said why.
-        return Ok(());
-    }
-    if progress.passed(id) {
-        say!("  {id} passes its test.");
-        return Ok(());
-    }
-    score::score_all(repo, &[name], false, false).map(drop)
-}
-
 /// The error of an `undo` without a checkpoint. It names the newest backup with another answer, such as the
 /// one that `reset` has replaced.
 fn no_checkpoint(repo: &Repo, path: &Path, id: ExerciseId) -> String {
@@ -113,6 +93,7 @@ fn restored(repo: &Repo, path: &Path, copy: &Path, id: ExerciseId) -> Result<Str
 #[cfg(test)]
 mod tests {
     use repository::fixture::{add_spares, small_workbook};
+    use repository::progress::Progress;
 
     use super::*;
 

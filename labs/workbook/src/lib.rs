@@ -8,3 +8,13 @@ pub mod log {
     #[deprecated(note = "use `Account`")]
     pub type Timeline = Account;
 }
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    #[expect(deprecated, reason = "code for an earlier release uses this name")]
+    fn a_reader_still_finishes_as_a_timeline() {
+        let timeline: crate::log::Timeline = crate::log::Reader::default().finish();
+        assert!(!timeline.has_lines());
+    }
+}

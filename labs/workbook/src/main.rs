@@ -254,7 +254,7 @@ fn run(repo: &Repo, task: Option<Task>) -> Result<bool> {
         Some(Task::Checkpoint { exercise }) => checkpoint::checkpoint(repo, exercise).map(done),
         Some(Task::Undo { exercise }) => {
             checkpoint::undo(repo, exercise)?;
-            checkpoint::score_restored(repo, exercise).map(done)
+            score::score_restored(repo, exercise).map(done)
         }
         Some(Task::Watch { lab }) => watch::watch(repo, lab).map(done),
         Some(Task::Show { exercise, all, open }) => show::show(repo, exercise, all, open).map(done),

@@ -5,13 +5,14 @@ use formats::report::{Report, State, Understanding};
 use lessons::questions::{self, Question};
 use repository::evening_route;
 use repository::exercise_id::ExerciseId;
-use repository::exercises::require;
+use repository::exercises::{self, Exercise, require};
 use repository::lab_name::LabName;
 use repository::next::default_lab;
-use repository::progress::Progress;
+use repository::progress::{Progress, history};
 use repository::repo::Repo;
-use repository::scoring::{named_exercises, score};
+use repository::scoring::{self, named_exercises, score};
 use serde_json::Value;
+use terminal::say;
 
 use crate::evening::Evening;
 use crate::overview;
@@ -72,6 +73,24 @@ fn add_understanding(report: &mut Report, progress: &Progress, questions: &[Ques
         let understood = progress.understood(ExerciseId::of(&score.id), questions);
         score.understanding = Some(Understanding { written: score.state == State::Passed, understood });
     }
+}
+
+/// Scores the restored answer, or the progress would keep the result of the discarded code. A pass takes one
+/// line, so that the experiment's output stays on the screen.
+pub(crate) fn score_restored(repo: &Repo, name: LabName) -> Result<()> {
+    let (lab, Exercise { id, .. }) = exercises::find(repo, name)?;
+    scoring::failing_now(repo, &lab, vec![id])?;
+
+    let progress = Progress::load(repo)?;
+    if history::stale(repo, &lab, &progress)?.contains(&id) {
+        // The lab does not compile, and the compiler has just said why.
+        return Ok(());
+    }
+    if progress.passed(id) {
+        say!("  {id} passes its test.");
+        return Ok(());
+    }
+    score_all(repo, &[name], false, false).map(drop)
 }
 
 #[cfg(test)]

@@ -111,7 +111,7 @@ impl<'a> Testbed<'a> {
     }
 
     pub(crate) fn log(&self, node: &Node) -> String {
-        String::from_utf8_lossy(&fs::read(log_path(self.repo, node)).unwrap_or_default()).into_owned()
+        String::from_utf8_lossy(&fs::read(log_path(self.repo, &node.name)).unwrap_or_default()).into_owned()
     }
 
     /// Starts these nodes without data. The plan is saved first, so that the cleanup process finds them.
@@ -221,7 +221,7 @@ impl<'a> Testbed<'a> {
         }
         for Running { node, child, .. } in self.running.borrow_mut().values_mut() {
             if matches!(child.try_wait(), Ok(Some(_))) {
-                return Err(Problem::Ended(node.name.clone(), log_tail(&log_path(self.repo, node))));
+                return Err(Problem::Ended(node.name.clone(), log_tail(&log_path(self.repo, &node.name))));
             }
         }
         Ok(())

@@ -116,7 +116,7 @@ fn write(sources: &Sources, copy: &Path) -> Result<Vec<String>> {
     Ok(unsaved?.concat())
 }
 
-/// Like [`write`], for one folder. Its servers save one after another, because they may share a `dump.rdb`.
+/// Like [`write()`], for one folder. Its servers save one after another, because they may share a `dump.rdb`.
 fn write_folder(folder: &Path, sources: &[Source], copy: &Path) -> Result<Vec<String>> {
     // The files come first, because an old snapshot may have keys that the node no longer has.
     copy_files(folder, &copy.join(folder.file_name().unwrap_or_default()))?;

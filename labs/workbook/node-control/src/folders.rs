@@ -4,8 +4,6 @@ use std::path::PathBuf;
 
 use repository::repo::Repo;
 
-use crate::topology::Node;
-
 /// Tests set this variable to a folder for their own nodes, so that they leave the reader's servers alone.
 pub const TEST_FOLDER: &str = "WORKBOOK_NODES";
 
@@ -24,7 +22,7 @@ pub fn nodes_folder(repo: &Repo) -> PathBuf {
     chosen.map_or_else(|| repo.path("target").join("cluster"), |folder| repo.path(folder))
 }
 
-/// A node's log, which is its standard output.
-pub fn log_path(repo: &Repo, node: &Node) -> PathBuf {
-    nodes_folder(repo).join(format!("{}.log", node.name))
+/// The log of the node with this name, which is its standard output.
+pub fn log_path(repo: &Repo, name: &str) -> PathBuf {
+    nodes_folder(repo).join(format!("{name}.log"))
 }

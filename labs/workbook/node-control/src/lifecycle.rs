@@ -29,7 +29,8 @@ pub fn command(repo: &Repo, program: &Path, node: &Node) -> Result<Command> {
     let context = || format!("cannot prepare {}", directory.display());
     fs::create_dir_all(&directory).with_context(context)?;
     // Append, to keep what the node logged before a crash.
-    let log = File::options().create(true).append(true).open(log_path(repo, node)).with_context(context)?;
+    let log =
+        File::options().create(true).append(true).open(log_path(repo, &node.name)).with_context(context)?;
     let mut command = mine::command(program, &node.mine, &node.mistakes(repo)?);
     command.current_dir(&directory);
     command.stdout(log.try_clone().with_context(context)?).stderr(log.try_clone().with_context(context)?);
@@ -72,7 +73,7 @@ pub(crate) fn wait_until_ready(repo: &Repo, node: &Node, child: &mut Child) -> R
     let is_settled = wait_until(SYNC_LIMIT, || is_settled(true))
         || wait_until(START_LIMIT - SYNC_LIMIT, || is_settled(false));
 
-    let tail = || log_tail(&log_path(repo, node));
+    let tail = || log_tail(&log_path(repo, &node.name));
     if let Ok(Some(status)) = child.try_wait() {
         bail!("{} exited during startup ({status}).\n{}", node.name, tail());
     }
@@ -83,7 +84,7 @@ pub(crate) fn wait_until_ready(repo: &Repo, node: &Node, child: &mut Child) -> R
 /// Deletes the logs of earlier nodes with the same names, and begins a new journal.
 pub fn forget_logs(repo: &Repo, nodes: &[Node]) {
     for node in nodes {
-        let _ = fs::remove_file(log_path(repo, node));
+        let _ = fs::remove_file(log_path(repo, &node.name));
     }
     action_log::begin(repo, nodes);
 }
@@ -185,7 +186,7 @@ fn stop(repo: &Repo, node: &Node, pid: u32, is_listening: bool) -> Result<()> {
 /// Waits for a process to exit. Returns whether it did.
 fn wait_for_exit(repo: &Repo, node: &Node, pid: u32, limit: Duration) -> bool {
     wait_until(limit, || {
-        process::has_exited(pid).unwrap_or_else(|| !process::is_ours(pid, &log_path(repo, node)))
+        process::has_exited(pid).unwrap_or_else(|| !process::is_ours(pid, &log_path(repo, &node.name)))
     })
 }
 

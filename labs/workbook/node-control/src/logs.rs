@@ -145,7 +145,7 @@ fn own_account(repo: &Repo, logs: &[PathBuf]) -> Option<Account> {
 /// `height` lines. The `bystanders` get no rows. `None` if the logs have no incident.
 pub fn timeline(repo: &Repo, folder: &Path, bystanders: &[Node], height: usize) -> Option<String> {
     let repo = &Repo { nodes_folder: Some(folder.to_owned()), ..repo.clone() };
-    let quiet = Vec::from_iter(bystanders.iter().map(|node| log_path(repo, node)));
+    let quiet = Vec::from_iter(bystanders.iter().map(|node| log_path(repo, &node.name)));
     let mut logs = own_logs(repo);
     logs.retain(|log| log.starts_with(folder) && !quiet.contains(log));
 

@@ -1,4 +1,4 @@
-//! Checks the dependency rules and the code paths that `solutions/README.md` describes.
+//! Checks the dependency rules of `ARCHITECTURE.md`, and the code paths that `solutions/README.md` describes.
 
 #![expect(clippy::disallowed_methods, reason = "reads the sources")]
 
@@ -78,47 +78,99 @@ fn crates_depend_only_on_lower_layers() {
     assert!(dependencies("solutions/server").contains(&"solutions/server/processes".into()));
 }
 
-/// The top-level modules of `node`, each with the other modules that it uses.
-fn modules() -> BTreeMap<String, BTreeSet<String>> {
-    let source = root().join("solutions/node/src");
+/// The crates below `labs/workbook` that make up the program, each with those of them that it may use.
+const WORKBOOK: [(&str, &[&str]); 6] = [
+    ("log-reader", &[]),
+    ("repository", &[]),
+    ("node-control", &["log-reader", "repository"]),
+    ("drill-runner", &["log-reader", "repository", "node-control"]),
+    ("updater", &["repository"]),
+    ("authoring", &["repository", "updater"]),
+];
+
+/// Those of these crates that a crate depends on.
+fn workbook_dependencies(folder: &str) -> Vec<String> {
+    let is_part = |name: &&str| WORKBOOK.iter().any(|(part, _)| part == name);
+    let name = |used: String| match used.as_str() {
+        "labs/workbook" => Some("workbook".to_owned()),
+        _ => used.strip_prefix("labs/workbook/").filter(is_part).map(str::to_owned),
+    };
+    dependencies(folder).into_iter().filter_map(name).collect()
+}
+
+#[test]
+fn the_workbooks_crates_point_one_way() {
+    for (name, allowed) in WORKBOOK {
+        assert_eq!(
+            BTreeSet::from_iter(workbook_dependencies(&format!("labs/workbook/{name}"))),
+            allowed.iter().map(|&name| name.to_owned()).collect(),
+            "{name}"
+        );
+    }
+    for user in ["tests/bench", "tests/fuzz", "tests/log-judge"] {
+        assert_eq!(workbook_dependencies(user), ["log-reader"], "{user}");
+    }
+}
+
+/// The first name of each path in `rest`, which follows a `::` and may begin with a flat list in braces.
+fn first_names(rest: &str) -> Vec<&str> {
+    fn name(path: &str) -> &str {
+        path.trim_start().split(|ch: char| !ch.is_alphanumeric() && ch != '_').next().unwrap_or_default()
+    }
+    let Some(list) = rest.strip_prefix('{') else { return vec![name(rest)] };
+    let list = list.split('}').next().unwrap_or_default();
+    assert!(!list.contains('{'), "this test cannot read nested lists in a `use`: {list}");
+    list.split(',').map(name).collect()
+}
+
+/// The top-level modules of a crate, each with the others that it uses outside of its tests.
+fn modules(folder: &str) -> BTreeMap<String, BTreeSet<String>> {
+    let source = root().join(folder).join("src");
     let mut modules: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
     for path in rust_files(&source) {
-        let name = path.strip_prefix(&source).expect("it lies there").iter().next().expect("a name");
-        let name = name.to_string_lossy().trim_end_matches(".rs").to_owned();
+        let relative = path.strip_prefix(&source).expect("it lies there").with_extension("");
+        let parts =
+            Vec::from_iter(relative.iter().filter_map(|part| part.to_str()).filter(|part| *part != "mod"));
+        if parts.contains(&"tests") || ["lib", "main"].contains(&parts[0]) {
+            continue;
+        }
+
         let text = read(&path);
-        let code = text.lines().filter(|line| !line.trim_start().starts_with("//"));
-        let used = code
-            .flat_map(|line| line.split("crate::").skip(1))
-            .map(|rest| rest.split(|ch: char| !ch.is_alphanumeric() && ch != '_').next().unwrap_or_default());
-        modules.entry(name).or_default().extend(used.map(str::to_owned));
+        let lines = text.lines().take_while(|line| *line != "mod tests {");
+        let code = Vec::from_iter(lines.filter(|line| !line.trim_start().starts_with("//"))).join("\n");
+        let paths = ["crate::".to_owned(), "super::".repeat(parts.len())].map(|to_root| {
+            Vec::from_iter(code.split(&to_root).skip(1).flat_map(first_names).map(str::to_owned))
+        });
+        modules.entry(parts[0].into()).or_default().extend(paths.concat());
     }
-    modules.remove("lib").expect("the crate has a root");
+
+    // Any other name is an item of the crate's root.
+    let names = BTreeSet::from_iter(modules.keys().cloned());
     for (name, used) in &mut modules {
-        assert!(
-            !used.contains(""),
-            "{name} takes several modules in one `use crate::{{…}}`, which this test cannot read"
-        );
-        used.remove(name);
-        used.remove("layers");
+        used.retain(|other| other != name && names.contains(other));
     }
     modules
 }
 
 #[test]
-fn node_modules_have_no_dependency_cycle() {
-    let mut left = modules();
-    while !left.is_empty() {
-        let last = left.iter().find(|(_, used)| used.is_empty()).map(|(name, _)| name.clone());
-        let Some(last) = last else { panic!("these use each other in a cycle: {left:#?}") };
-        left.remove(&last);
-        left.values_mut().for_each(|used| _ = used.remove(&last));
+fn modules_have_no_dependency_cycle() {
+    let parts = WORKBOOK.map(|(name, _)| format!("labs/workbook/{name}"));
+    for folder in parts.iter().map(String::as_str).chain(["labs/workbook", "solutions/node"]) {
+        let mut left = modules(folder);
+        assert!(left.values().any(|used| !used.is_empty()), "no import was found in {folder}");
+        while !left.is_empty() {
+            let last = left.iter().find(|(_, used)| used.is_empty()).map(|(name, _)| name.clone());
+            let Some(last) = last else { panic!("in {folder}, these use each other in a cycle: {left:#?}") };
+            left.remove(&last);
+            left.values_mut().for_each(|used| _ = used.remove(&last));
+        }
     }
 }
 
 #[test]
 fn state_machines_do_not_depend_on_their_host_or_each_other() {
     let machines = ["replication", "cluster", "sentinel", "persistence", "migrate"];
-    let modules = modules();
+    let modules = modules("solutions/node");
     for machine in machines {
         assert!(modules["node"].contains(machine), "the node does not host {machine}");
         for other in machines.iter().chain(&["node"]) {

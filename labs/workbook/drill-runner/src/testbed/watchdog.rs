@@ -75,7 +75,7 @@ impl Watchdog {
         let group = GROUPS.fetch_add(1, Ordering::Relaxed);
         watched().extend(nodes.iter().filter(|node| !node.is_redis).map(|node| Watched {
             pid_file: Some(pid_files::pid_path(repo, &node.name)),
-            ..Watched::new(group, &node.name, &log_path(repo, node), Pulse::Port(node.port))
+            ..Watched::new(group, &node.name, &log_path(repo, &node.name), Pulse::Port(node.port))
         }));
         Watchdog { group }
     }

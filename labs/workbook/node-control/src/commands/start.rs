@@ -218,7 +218,7 @@ fn spawn_nodes(repo: &Repo, programs: &Programs, nodes: &[Node]) -> Result<Proce
             .stdin(Stdio::piped())
             .spawn()
             .with_context(|| format!("cannot start {}", program.display()))?;
-        let log = log_path(repo, node);
+        let log = log_path(repo, &node.name);
         processes.0.push(Process { name: node.name.clone(), child, log, is_node: true });
         let process = processes.0.last_mut().context("just pushed")?;
         pid_files::write_pid_file(repo, node, process.child.id())?;

@@ -24,7 +24,7 @@ pub(crate) fn write_pid_file(repo: &Repo, node: &Node, pid: u32) -> Result<()> {
 /// The ID of the process that `up` started for this node, if it is still running.
 pub(crate) fn started(repo: &Repo, node: &Node) -> Option<u32> {
     let pid = fs::read_to_string(pid_path(repo, &node.name)).ok()?.trim().parse().ok()?;
-    process::is_ours(pid, &log_path(repo, node)).then_some(pid)
+    process::is_ours(pid, &log_path(repo, &node.name)).then_some(pid)
 }
 
 /// Like [`started`], but also finds a node that the reader has restarted by hand in its own folder.
@@ -47,7 +47,7 @@ pub(crate) fn orphans(repo: &Repo) -> Vec<(Node, Candidate)> {
         || Shape::value_variants().iter().flat_map(|&shape| Plan { shape, ..Plan::default() }.nodes());
     let is_node = |server: &Candidate, node: &Node| {
         server.names.contains(&node.name)
-            && (process::is_ours(server.pid, &log_path(repo, node))
+            && (process::is_ours(server.pid, &log_path(repo, &node.name))
                 || process::works_in(server.pid, &nodes_folder(repo).join(&node.name)))
     };
     process::servers()

@@ -31,7 +31,7 @@ pub fn make_cluster(repo: &Repo, programs: &Programs, nodes: &[Node], replicas: 
             // A node exits as soon as it calls an unwritten exercise.
             let exited = nodes.iter().filter(|node| client::ask(node.port, "PING").is_err());
             let logs: String = exited
-                .map(|node| format!("\n{} has exited.\n{}", node.name, log_tail(&log_path(repo, node))))
+                .map(|node| format!("\n{} has exited.\n{}", node.name, log_tail(&log_path(repo, &node.name))))
                 .collect();
             bail!("the cluster could not be created:\n{output}{logs}");
         }

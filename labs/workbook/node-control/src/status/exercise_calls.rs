@@ -95,7 +95,7 @@ impl Decision {
 /// All decisions in the logs of these nodes.
 pub fn logged(repo: &Repo, nodes: &[Node]) -> BTreeSet<Decision> {
     let of = |node: &Node| {
-        let log = fs::read_to_string(log_path(repo, node)).unwrap_or_default();
+        let log = fs::read_to_string(log_path(repo, &node.name)).unwrap_or_default();
         log.lines().filter_map(|line| Decision::parse(&node.name, line)).collect::<Vec<_>>()
     };
     nodes.iter().flat_map(of).collect()
