@@ -84,6 +84,14 @@ for (const [name, driver] of Object.entries(DRIVERS)) describe(name, () => {
         await browser.find(".fork-player[ready] .play-host");
     });
 
+    pageTest("an element is found although the page redraws it at once", `${SERVED}/glossary.html`, async () => {
+        await browser.run(() => {
+            const heading = document.querySelector("main h1");
+            heading.scrollIntoView = () => heading.replaceWith(heading.cloneNode(true));
+        });
+        await browser.find("main h1");
+    });
+
     pageTest("a promise opens even if the browser refuses to change the address", `${SERVED}/${CHAPTER}`, async () => {
         await load("ha-promises");
         await browser.run(count => {

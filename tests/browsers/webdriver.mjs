@@ -70,6 +70,16 @@ async function until(what, probe) {
     throw new Error(`timed out waiting for ${what}`);
 }
 
+/**
+ * Runs in the page, and scrolls to the first visible element that contains `text`.
+ * @type {(selector: string, text: string, wantsElement: boolean) => Element | boolean | undefined}
+ */
+function reveal(selector, text, wantsElement) {
+    const found = [...document.querySelectorAll(selector)].find(one => one.checkVisibility() && one.textContent?.includes(text));
+    found?.scrollIntoView({ block: "center", behavior: "instant" });
+    return wantsElement ? found : found !== undefined;
+}
+
 export class Browser {
     /** The driver's URL, and then that of its session. */
     #url = "";
@@ -142,27 +152,32 @@ export class Browser {
     }
 
     /**
-     * Waits for a visible element that contains `text`, scrolls to it, and returns its path in the protocol.
-     * @type {(selector: string, text?: string) => Promise<string>}
+     * Waits for a visible element that contains `text`, and scrolls to it. The page does not return the element, because
+     * a scene may redraw it before the driver has read it, which is an error in Firefox.
+     * @type {(selector: string, text?: string) => Promise<void>}
      */
     async find(selector, text = "") {
-        const element = await this.until((/** @type {string} */ selector, /** @type {string} */ text) => {
-            const found = [...document.querySelectorAll(selector)].find(one => one.checkVisibility() && one.textContent?.includes(text));
-            found?.scrollIntoView({ block: "center", behavior: "instant" });
-            return found;
-        }, selector, text);
+        await until(`${selector} with "${text}"`, () => this.run(reveal, selector, text, false));
+    }
+
+    /**
+     * Like `find`, but returns the element's path in the protocol. It is for controls, which a page does not redraw by itself.
+     * @type {(selector: string, text?: string) => Promise<string>}
+     */
+    async #control(selector, text = "") {
+        const element = await until(`${selector} with "${text}"`, () => this.run(reveal, selector, text, true));
         return `/element/${element[ELEMENT]}`;
     }
 
     /** @type {(selector: string, text?: string) => Promise<void>} */
     async click(selector, text) {
-        await this.#post(`${await this.find(selector, text)}/click`, {});
+        await this.#post(`${await this.#control(selector, text)}/click`, {});
     }
 
     /** @type {(selector: string, text: string) => Promise<void>} */
     async type(selector, text) {
         // WebKit's driver drops line feeds.
-        await this.#post(`${await this.find(selector)}/value`, { text: text.replaceAll("\n", ENTER) });
+        await this.#post(`${await this.#control(selector)}/value`, { text: text.replaceAll("\n", ENTER) });
     }
 
     async pressWithControl(/** @type {string} */ key) {
