@@ -229,7 +229,7 @@ mod tests {
             format!("[a{}]", ".a".repeat(100_000)),
         ] {
             let error = Config::parse(&text).unwrap_err().to_string();
-            assert!(error.len() < 1500, "{} bytes", error.len());
+            assert!((1..1500).contains(&error.len()), "{} bytes", error.len());
         }
     }
 

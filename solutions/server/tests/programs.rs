@@ -76,7 +76,9 @@ fn a_port_in_use_is_shown_once_wherever_the_log_goes() {
         let log = fs::read_to_string(folder.join("log")).unwrap();
         let count = |text: &str| text.matches("Address already in use").count();
         assert_eq!((count(&screen), count(&log)), (on_screen, in_file), "{ending}\n{screen}\n{log}");
-        assert!(in_file == 0 || !screen.contains("is starting"), "{ending}\n{screen}");
+        // Only the error is repeated on the screen. The rest of the log goes to one place.
+        let has_banner = [&screen, &log].map(|text| text.contains("is starting"));
+        assert_eq!(has_banner, [in_file == 0, in_file == 1], "{ending}\n{screen}\n{log}");
     }
 }
 

@@ -6,6 +6,9 @@ use std::process::Command;
 
 const README: &str = include_str!("../../../labs/README.md");
 
+/// Part of the verdict on code that was stopped by the timeout.
+const TIMED_OUT: &str = "did not return";
+
 /// What the README's table says to type into gdb for this purpose.
 fn gdb_command(purpose: &str) -> &'static str {
     let row = README.lines().find(|line| line.starts_with(&format!("| {purpose} | `")));
@@ -52,7 +55,8 @@ fn gdb_stops_in_an_exercise_and_in_a_design() {
     {
         assert!(screen.contains(text), "no `{text}` in:\n{screen}");
     }
-    assert!(!screen.contains("did not return"), "{screen}");
+    assert!(include_str!("snapshots/loops.snap").contains(TIMED_OUT), "the verdict's wording has changed");
+    assert!(!screen.contains(TIMED_OUT), "{screen}");
 
     let design = include_str!("../../../labs/lab-5-failover/src/task.rs");
     let signature = design.lines().position(|line| line.contains("fn message(")).unwrap() + 1;

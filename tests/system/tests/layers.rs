@@ -4,7 +4,7 @@
 //! (`cargo build -p server --features lab-1`) and passes its directory in `HA_UNWRITTEN_DIR`. It also reruns
 //! some other tests of this crate, through `HA_BIN_DIR`, with all layers taken from solved labs.
 //!
-//! `HA_HALF_SOLVED` names a copy of this repository in which exercises 5.1 and 5.2 are written, and
+//! `HA_HALF_SOLVED` names a fresh copy of this repository in which exercises 5.1 and 5.2 are written, and
 //! `HA_WORKBOOK` the program behind `cargo workbook`.
 //!
 //! The tests run only with `--ignored`, and fail if one of their variables is not set.
@@ -37,10 +37,12 @@ fn the_node_names_an_unwritten_exercise_when_it_exits() {
 #[test]
 #[ignore = "needs the half-solved copy of the repository that .ci/layers makes"]
 fn the_log_credits_only_the_exercises_that_the_learner_wrote() {
+    const BUILDING: &str = "Building";
     let (tree, workbook) = (named("HA_HALF_SOLVED"), named("HA_WORKBOOK"));
     let bench = Bench { tree: &tree, workbook: &workbook };
     let output = bench.run("cluster up --shape sentinel --mine 5");
     assert!(output.contains("yours: 5.1, 5.2; the reference is used for 5.3 to 5.8"), "{output}");
+    assert!(output.contains(BUILDING), "a fresh copy must build its nodes:\n{output}");
     bench.run("cluster kill master");
     let logs = || -> String {
         let log = |number| tree.join(format!("target/cluster/sentinel-{number}.log"));
@@ -63,7 +65,7 @@ fn the_log_credits_only_the_exercises_that_the_learner_wrote() {
     // The same build serves all other labs, and then runs none of lab 5.
     bench.run("cluster down");
     let output = bench.run("cluster up --shape sentinel --mine 0,1,2,3,4,6,7,8,9,11");
-    assert!(!output.contains("Building"), "{output}");
+    assert!(!output.contains(BUILDING), "{output}");
     bench.run("cluster kill master");
     wait::until("another master", || logs().contains("+switch-master"));
     assert!(!logs().contains("your code"), "{}", logs());

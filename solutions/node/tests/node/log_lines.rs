@@ -97,6 +97,25 @@ fn sentinel_monitor_uses_the_defaults_of_sentinel_debug() {
     assert!(net.call_on_new_conn(7010, "SENTINEL MASTER shop").contains("\r\n4321\r\n"));
 }
 
+/// A system test and an experiment in `solutions/failover/experiments.toml` require that a log lacks these
+/// events, which would check nothing once their names changed.
+#[test]
+fn reconfiguring_a_replica_with_the_wrong_role_or_master_is_logged() {
+    for (master, event) in [("NO ONE", "+convert-to-slave"), ("127.0.0.1 7002", "+fix-slave-config")] {
+        let mut net = Network::default();
+        net.start(7000, "");
+        net.start(7001, "replicaof 127.0.0.1 7000");
+        net.start(7002, "");
+        net.pass(1_000);
+        net.start_sentinel(7010, &format!("{MONITOR}sentinel failover-timeout shop 2000"));
+        net.pass(1_000);
+        net.call_on_new_conn(7001, &format!("REPLICAOF {master}"));
+        // `INFO` is sent every ten seconds. One reply shows the mismatch, and a later one that it has lasted.
+        net.pass(35_000);
+        assert!(count(&net.log, event) > 0, "{event}: {:#?}", net.log);
+    }
+}
+
 #[test]
 fn the_line_about_output_buffer_limits_tells_a_replica_from_a_client() {
     let mut net = Network::default();

@@ -121,16 +121,19 @@ fn the_suggested_command_logs_in_from_any_shell_and_shows_no_password() {
 
 #[test]
 fn a_key_that_no_tally_wrote_is_named_and_never_deleted() {
+    const DELETE: &str = "--delete";
     let server = Server::start(Kind::Ours, &[]);
     let args = ["-p", &server.port_text()];
     abandon(&args, || server.size());
     server.ok("SET tally:0 mine");
     server.run("RPUSH tally:1 mine");
     server.run("RPUSH tally:votes 0");
-    let text = follow_advice("sh", &refusal(&args), "");
+    let advice = refusal(&args);
+    assert!(advice.contains(DELETE), "{advice}");
+    let text = follow_advice("sh", &advice, "");
     assert_eq!(server.size(), 3, "{text}");
     let text = refusal(&args);
-    assert!(text.contains("tally:0") && text.contains("tally:1") && !text.contains("--delete"), "{text}");
+    assert!(text.contains("tally:0") && text.contains("tally:1") && !text.contains(DELETE), "{text}");
 }
 
 /// A tally loses writes when its master is demoted, so the next one often meets a replica.

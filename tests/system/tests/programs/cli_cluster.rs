@@ -370,12 +370,15 @@ fn cluster_check_reports_unreachable_nodes_as_redis_cli_does() {
 
 #[test]
 fn a_refused_command_is_reported_and_not_taken_for_an_answer() {
+    const TOTAL: &str = "keys in 3 masters";
     let nodes = Cluster::masters(&[Kind::Ours; 3], &[]);
     let (entry, [source, target]) = (nodes.address(0), [0, 1].map(|index| &nodes.servers[index]));
+    let (text, _) = run(&ha_cli(), &format!("info {entry}"));
+    assert!(text.contains(TOTAL), "{text}");
     source.ok("ACL SETUSER default -info");
     for task in ["info", "check"] {
         let (text, succeeded) = run(&ha_cli(), &format!("{task} {entry}"));
-        assert!(!succeeded && text.contains("NOPERM") && !text.contains("keys in 3 masters"), "{text}");
+        assert!(!succeeded && text.contains("NOPERM") && !text.contains(TOTAL), "{text}");
     }
 
     // Both nodes of an open migration hold the same value of `b`, which is in slot 3300.

@@ -7,7 +7,10 @@ use std::os::unix::net::UnixStream;
 use std::path::Path;
 use std::process::Command;
 
-use system::{Kind, free_port, skipped, timeout, wait};
+use system::{Kind, Server, free_port, skipped, timeout, wait};
+
+/// Part of the warning about directives that `ha-server` accepts but ignores.
+const NO_EFFECT: &str = "no effect";
 
 fn ha_server() -> Command {
     Command::new(Kind::Ours.program())
@@ -58,6 +61,11 @@ fn a_zombie_counts_as_ended() {
 }
 
 #[test]
+fn an_ignored_directive_is_logged() {
+    Server::start(Kind::Ours, &["--io-threads", "4"]).wait_for_log(NO_EFFECT);
+}
+
+#[test]
 fn debian_config_files_start_a_server_and_a_sentinel() {
     for (file, sentinel) in [("redis.conf", false), ("sentinel.conf", true)] {
         let Ok(text) = std::fs::read(Path::new("/etc/redis").join(file)) else {
@@ -74,7 +82,7 @@ fn debian_config_files_start_a_server_and_a_sentinel() {
         args.extend(sentinel.then_some("--sentinel"));
         let daemon = Daemon::start(&args, dir.path(), port);
         let log = std::fs::read_to_string(dir.path().join("log")).expect("a log");
-        assert!(!log.contains("no effect"), "{log}");
+        assert!(!log.contains(NO_EFFECT), "{log}");
         daemon.signal("-TERM");
         wait::until("the end", || !is_running(&daemon.0));
     }

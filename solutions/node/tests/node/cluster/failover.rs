@@ -42,6 +42,10 @@ fn a_failed_master_and_its_replica_swap_roles() {
     ] {
         assert!(net.log.iter().any(|line| line.starts_with(wanted)), "{wanted}");
     }
+    // `solutions/election/experiments.toml` rules out `rank #1`, and a second vote in one epoch.
+    let is_vote = |line: &String| line.contains("auth granted") && line.contains("for epoch ");
+    assert!(net.log.iter().any(is_vote), "{:#?}", net.log);
+    assert!(net.log.iter().any(|line| line.contains("rank #0")), "{:#?}", net.log);
     net.start_in_cluster(7000);
     let winner = id(&mut net, 7003);
     pass_until(&mut net, "a replica", |net| line_of(net, 7001, 7000).contains(&format!("slave {winner}")));
