@@ -75,6 +75,15 @@ async function becomesWorse(ask, old, failure) {
     return true;
 }
 
+// An advice may have no costs, so the tests below would also pass if no run ever counted as worse.
+test("a master's crash is worse than a replica's, and so is an empty restart", async () => {
+    const hosts = [{ name: "redis-1", role: "master", zone: 1 }, { name: "redis-2", role: "replica", of: "redis-1", zone: 2 }];
+    const failures = failuresOf(create("replication", hosts));
+    const [harmless, ...harmful] = ["crash redis-2", "crash redis-1", "empty redis-1"].map(id => failures.find(failure => failure.id === id));
+    for (const failure of harmful) assert.ok(await becomesWorse(engines, harmless, failure), failure.id);
+    assert.ok(!await becomesWorse(engines, harmless, harmless));
+});
+
 for (let seed = 1; seed <= DEPLOYMENTS; seed++) {
     test(`the advice for the random deployment ${seed} names its costs`, async t => {
         const [ask, deployment] = [cached(engines), randomDeployment(seed)];

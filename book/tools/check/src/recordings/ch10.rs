@@ -80,8 +80,7 @@ mod tests {
         assert!((5000.0..7000.0).contains(&since(replaced, 1000.0)), "{replaced}");
         assert!((10_000.0..12_000.0).contains(&since(converted, recovered)), "{recovered} {converted}");
         let lines = rows(&slow);
-        let log_line = lines.iter().find(|(at, text)| text.starts_with("redis-1: log") && *at <= replaced);
-        assert_eq!(log_line, None, "it says nothing of its disk");
+        assert!(when(&slow, "redis-1: log") > replaced, "it says nothing of its disk");
         let replies = lines.iter().filter(|(at, text)| text == "client: hears `OK`" && *at > replaced - 1.0);
         assert_eq!(replies.count(), 5, "it goes on to acknowledge");
         let full = recorded("ch10-disk-full");
@@ -98,7 +97,7 @@ mod tests {
         assert!(numbers(&disk, "`everysec`")[3] >= 3000.0 && ping("behind a write") >= 3000.0);
         assert!(ping("between two") < 10.0);
         let syncs = numbers(&disk, "`everysec`, if only `fsync` takes so long");
-        assert!(syncs.iter().all(|longest| *longest < 10.0), "{syncs:?}");
+        assert!(syncs.len() == 4 && syncs.iter().all(|longest| *longest < 10.0), "{syncs:?}");
         let election = recorded("ch10-disk-election");
         for whose in ["the voters': B and C", "the replica's"] {
             let took = numbers(&election, whose);

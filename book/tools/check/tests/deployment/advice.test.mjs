@@ -177,6 +177,7 @@ function assertExists(link) {
 }
 
 test("each cause links to sections that exist", () => {
+    for (const field of ["symptom", "incident"]) assert.ok(Object.values(CAUSES).some(cause => cause[field]), field);
     for (const { section, symptom, incident } of Object.values(CAUSES).flatMap(cause => [cause, { ...cause, ...cause.cluster }])) {
         assertExists(section);
         assert.ok(!symptom || source("symptoms.toml").includes(`id = "${symptom}"`), symptom);

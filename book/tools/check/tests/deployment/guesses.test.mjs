@@ -74,11 +74,19 @@ test("the Markdown has the guesses above the table, and marks the rows about zon
 test("a guess is listed until its value is set or read", async () => {
     const { deployment, warnings } = await read(nodes(SHARED));
     const after = edited => guessesOf({ deployment: withChangesMarked(deployment, edited), warnings }).join("\n");
-    assert.match(after(deployment), /Behind NAT.*cluster-node-timeout/s);
-    assert.doesNotMatch(after(withZone(deployment, deployment.hosts[0], 2)), /Behind NAT|none for redis-1/);
-    assert.doesNotMatch(after(withZonesConfirmed(deployment)), /zone/);
-    assert.doesNotMatch(after(withSettings(deployment, { "cluster-node-timeout": "4000" })), /cluster-node-timeout/);
-    assert.doesNotMatch(guessesOf(await read(`${IN_POD}${PODS}appendonly yes`)).join("\n"), /zone|pods|Assumed for/);
+    const afterPaste = async text => guessesOf(await read(text)).join("\n");
+    const assertResolved = (open, resolved, patterns) => {
+        for (const pattern of patterns) {
+            assert.match(open, pattern);
+            assert.doesNotMatch(resolved, pattern);
+        }
+    };
+    const unedited = after(deployment);
+    assert.match(unedited, /Behind NAT.*cluster-node-timeout/s);
+    assertResolved(unedited, after(withZone(deployment, deployment.hosts[0], 2)), [/Behind NAT/, /none for redis-1/]);
+    assertResolved(unedited, after(withZonesConfirmed(deployment)), [/zone/]);
+    assertResolved(unedited, after(withSettings(deployment, { "cluster-node-timeout": "4000" })), [/cluster-node-timeout/]);
+    assertResolved(await afterPaste(IN_POD), await afterPaste(`${IN_POD}${PODS}appendonly yes`), [/zone/, /pods/, /Assumed for/]);
 });
 
 test("a preset has no guesses", () => assert.deepEqual(guessesOf({ deployment: preset("cluster") }), []));

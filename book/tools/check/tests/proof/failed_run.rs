@@ -39,7 +39,11 @@ fn record(file: &Path) {
 
 #[test]
 fn the_player_is_read_only_for_a_recorded_run() {
+    const CONTROLS: &str = "['.play-hands', '.play-terminal', '.play-share']";
     let Some(mut reader) = Reader::new() else { return };
+    reader.visit(&("introduction.html".into(), 0), 1280, "");
+    reader.holds(&format!("{CONTROLS}.every(control => part(control) !== null)"));
+
     let file = tempfile::NamedTempFile::new().expect("a file");
     record(file.path());
     let run = FailedRun::read(file.path()).expect("a run");
@@ -70,7 +74,7 @@ fn the_player_is_read_only_for_a_recorded_run() {
         reader.value("player().jump(1e6)");
         reader.shows("lines()", "Here the rule is broken: it is there.");
         // A recorded run has no controls for actions.
-        reader.holds("part('.play-hands, .play-terminal, .play-share') === null");
+        reader.holds(&format!("{CONTROLS}.every(control => part(control) === null)"));
         reader.assert_no_errors();
     }
 }

@@ -4,11 +4,21 @@ use serde_json::json;
 
 use crate::browser::{Reader, Scene, elements};
 
+/// The terms that the introduction's scene avoids, by a later page whose scene shows them.
+const LATER_TERMS: [(&str, &[&str]); 2] =
+    [("ch01-one-replica", &["offset"]), ("ch05-failing-over", &["SDOWN", "ODOWN", "vote"])];
+
+/// Whether a closed fold below the scene hides the text that gives the answer away.
+const IS_OUTCOME_FOLDED: &str =
+    "part('.play').closest('.scene').nextElementSibling.matches('.outcome:not([open])')";
+
 #[test]
 fn every_scene_can_be_played_until_its_question_is_answered() {
     // All cases share one browser, because starting it takes longer than most of them.
     let Some(mut reader) = Reader::new() else { return };
     every_answer_is_fully_visible_and_the_run_can_continue(&mut reader);
+    later_scenes_show_the_terms_that_the_first_avoids(&mut reader);
+    the_outcome_is_folded_before_the_answer(&mut reader);
     a_guess_survives_a_reload_and_arrow_keys_stay_in_the_scene(&mut reader);
     an_action_starts_the_run_and_a_deviating_run_is_reported(&mut reader);
     the_picture_matches_the_answer(&mut reader);
@@ -30,11 +40,13 @@ fn every_answer_is_fully_visible_and_the_run_can_continue(reader: &mut Reader) {
         reader.value("stepUntil(answer)");
         reader.holds("answer().startsWith(player().block.answer === 1 ? 'You guessed right' : 'Not quite')");
         reader.holds("isWhole(part('.play-answer'))");
-        reader.holds("hiddenLines() === 0");
+        reader.holds("part('.play-picture .play-link') !== null && hiddenLines() === 0");
         if scene.0 == "introduction.html" {
-            reader.holds("!/offset|[SO]DOWN|vote/.test(shown())");
+            for term in LATER_TERMS.iter().flat_map(|(_, terms)| terms.iter()) {
+                reader.holds(&format!("!String(shown()).includes('{term}')"));
+            }
         }
-        reader.holds("!part('.play').closest('.scene').nextElementSibling.matches('.outcome:not([open])')");
+        reader.holds(&format!("!{IS_OUTCOME_FOLDED}"));
 
         // A frame's timestamp can be earlier than the click. Force that case.
         reader.value("{ const real = requestAnimationFrame; window.requestAnimationFrame = call => real(now => call(now - 50)); null }");
@@ -53,6 +65,21 @@ fn every_answer_is_fully_visible_and_the_run_can_continue(reader: &mut Reader) {
         let count = right.iter().filter(|answer| **answer == choice).count();
         assert!(2 * count <= right.len(), "choice {choice} is right in most questions");
     }
+}
+
+fn later_scenes_show_the_terms_that_the_first_avoids(reader: &mut Reader) {
+    for (page, terms) in LATER_TERMS {
+        open(reader, page);
+        reader.value("stepUntil(answer)");
+        for term in terms {
+            reader.shows("shown()", term);
+        }
+    }
+}
+
+fn the_outcome_is_folded_before_the_answer(reader: &mut Reader) {
+    open(reader, "ch01-one-replica");
+    reader.holds(IS_OUTCOME_FOLDED);
 }
 
 fn a_guess_survives_a_reload_and_arrow_keys_stay_in_the_scene(reader: &mut Reader) {
@@ -167,16 +194,17 @@ fn assert_fits_at(reader: &mut Reader, condition: &str) {
 }
 
 fn print_hides_the_controls(reader: &mut Reader) {
+    const HAS_CONTROLS: &str =
+        "[...document.querySelectorAll('.scene :is(button, input)')].some(one => one.checkVisibility())";
     for (page, load) in
         [("ch06-distributing-data.html", "experiment()"), ("ch05-failing-over.html", "scene(0)")]
     {
         reader.open(page, 1440);
         reader.value(load);
         reader.holds("[...document.querySelectorAll('pre.session, figure .table-wrapper')].every(box => box.scrollWidth <= box.clientWidth)");
+        reader.holds(HAS_CONTROLS);
         reader.call("Emulation.setEmulatedMedia", json!({ "media": "print" }));
-        reader.holds(
-            "![...document.querySelectorAll('.scene :is(button, input)')].some(one => one.checkVisibility())",
-        );
+        reader.holds(&format!("!{HAS_CONTROLS}"));
         reader.call("Emulation.setEmulatedMedia", json!({ "media": "" }));
     }
 }

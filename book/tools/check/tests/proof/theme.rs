@@ -45,7 +45,8 @@ fn the_cheat_sheet_has_every_chapter_and_prints_on_about_six_pages() {
         reader.open(&format!("{language}cheat-sheet.html"), 360);
         let chapters = reader.value(&titles(".chapter a[href^=ch0], .chapter a[href^=ch1]"));
         assert_eq!(reader.value(&titles("h2[id^=chapter-]")), chapters);
-        reader.holds("[...document.querySelectorAll('.sheet li')].every(item => item.querySelector('a'))");
+        let items = "[...document.querySelectorAll('.sheet li')]";
+        reader.holds(&format!("{items}.length > 0 && {items}.every(item => item.querySelector('a'))"));
         reader.assert_no_errors();
 
         let a4 = json!({ "paperWidth": 8.27, "paperHeight": 11.69 });
@@ -74,13 +75,15 @@ fn the_search_finds_the_entry_of_a_pasted_error_first() {
 
 #[test]
 fn the_search_loads_on_demand_and_understands_questions_and_other_names() {
+    const IS_LOADED: &str = "document.querySelector('script[src*=\"search/\"]') !== null";
     let Some(mut reader) = Reader::new() else { return };
     for language in ["", "zh-CN/"] {
         reader.open(&format!("{language}glossary.html"), 1440);
-        reader.holds("!document.querySelector('script[src*=\"search/\"]')");
+        reader.holds(&format!("!({IS_LOADED})"));
         reader.value(concat!(include_str!("search.js"), "null"));
         reader.value("document.getElementById('mdbook-search-toggle').click(); firstHit('backlog')");
         reader.value("until(() => document.querySelector('#mdbook-searchresults a')).then(() => null)");
+        reader.holds(IS_LOADED);
         assert_eq!(reader.value("subjectMisses()"), json!([]), "{language}");
         // The target page highlights the subject, but no question word.
         assert_eq!(

@@ -19,6 +19,7 @@ fn under_load(scene: &Value) -> Value {
 fn no_replica_is_shown_ahead_of_its_master() {
     let stories = stories::all().into_iter().map(|story| story.request);
     let stories = stories.filter(|request| request["summary"].is_null());
+    let mut compared = 0;
     for request in scenes().iter().map(under_load).chain(stories) {
         let run = read(&fresh(&request));
         let mut shown = BTreeMap::new();
@@ -32,7 +33,9 @@ fn no_replica_is_shown_ahead_of_its_master() {
                     master["up"] == false || replica["offset"].as_u64() <= master["offset"].as_u64(),
                     "{replica}\nis ahead of {master}\nin {request}"
                 );
+                compared += usize::from(master["up"] != false && replica["offset"].as_u64() > Some(0));
             }
         }
     }
+    assert!(compared > 0, "no replica's offset was compared with its master's");
 }
