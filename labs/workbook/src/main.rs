@@ -321,7 +321,9 @@ mod tests {
                 exercises::find(&repo, ExerciseId::of(id)).unwrap();
             }
         }
-        for folder in code().filter(|code| code.ends_with('/')) {
+        let folders: Vec<_> = code().filter(|code| code.ends_with('/')).collect();
+        assert!(!folders.is_empty());
+        for folder in folders {
             assert!(repo.path(folder).is_dir(), "{folder}");
         }
     }

@@ -24,6 +24,12 @@ const EVENING_MISTAKES: [&str; 5] = [
 /// The height of a lab's passing drill, without the lines that only a slow machine prints.
 const MAX_PASSING_ROWS: usize = 55;
 
+/// The verdict of a drill that passes.
+const RECOVERED: &str = "Recovered.";
+
+/// The heading of each table of incidents.
+const REPORT: &str = "Report:";
+
 fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
 }
@@ -182,9 +188,8 @@ fn a_drill_passes_with_the_reference_answers_and_fails_with_a_known_mistake() {
     let tree = scratch_tree().expect("HA_SCRATCH_TREE names a copy");
     write_answers(&tree, |_| true);
     let kept = "✓ a majority of all (9.5)";
-    let output =
-        drill("9", &["Your code decided", kept, "with one line", "Recovered.", "promises kept", "exit 0"]);
-    assert!(rows(&output).count() <= MAX_PASSING_ROWS);
+    let output = drill("9", &["Your code decided", kept, "with one line", REPORT, "promises kept", "exit 0"]);
+    assert_passes_on_one_screen(&output);
 
     // One clean crash needs no majority, so only an experiment can show this mistake.
     write_mistakes(&tree, &["9.5/first-vote-wins"]);
@@ -195,7 +200,7 @@ fn a_drill_passes_with_the_reference_answers_and_fails_with_a_known_mistake() {
     {
         assert!(output.contains(part), "no {part:?} in\n{output}");
     }
-    assert!(!output.contains("Recovered.") && !output.contains("Report:"), "{output}");
+    assert!(!output.contains(RECOVERED) && !output.contains(REPORT), "{output}");
     assert!(output.contains("node-4 replaced node-0") && output.contains("were skipped"), "{output}");
     for master in [terminal.port, terminal.port + 4] {
         terminal.expect(&format!("ha-cli -p {master} SET key:0 lamp"), "OK");
@@ -215,7 +220,8 @@ fn a_drill_shows_the_evenings_split_brain_on_one_screen() {
     let timeline = ["replica-1 replaced master", "promoted to master", "demoted to replica"];
     let end = ["14 acknowledged writes", "Exercise 5.2 ", "were skipped", "exit 1"];
     let output = drill("5", &[&timeline[..], &end].concat());
-    assert!(rows(&output).skip_while(|line| !line.contains("Testing your code's promises")).count() < 40);
+    let height = rows(&output).skip_while(|line| !line.contains("Testing your code's promises")).count();
+    assert!((1..40).contains(&height), "{height} rows");
     let with_all = Vec::from_iter(output.lines().filter(|line| line.contains("--all")));
     assert!(matches!(with_all[..], [line] if line.contains("cluster log --all")), "{with_all:?}");
 }
@@ -244,8 +250,15 @@ fn a_drill_shows_what_the_tests_find_before_any_node_starts() {
 fn a_drill_shows_each_labs_success_on_one_screen() {
     write_answers(&scratch_tree().expect("HA_SCRATCH_TREE names a copy"), |_| true);
     for lab in lessons::labs::load(&root()).expect("labs").iter().filter(|lab| lab.layer) {
-        assert!(rows(&drill(&lab.id.to_string(), &["Recovered.", "exit 0"])).count() <= MAX_PASSING_ROWS);
+        assert_passes_on_one_screen(&drill(&lab.id.to_string(), &["exit 0"]));
     }
+}
+
+/// Checks the height of a passing drill. The rows that are counted must include its verdict.
+#[track_caller]
+fn assert_passes_on_one_screen(output: &str) {
+    assert!(rows(output).any(|line| line.contains(RECOVERED)), "{output}");
+    assert!(rows(output).count() <= MAX_PASSING_ROWS, "{output}");
 }
 
 /// The lines of a drill whose number does not depend on the machine's speed.
@@ -264,21 +277,24 @@ fn capstone_passes_with_correct_answers_and_identifies_a_wrong_answer() {
         let end = Vec::from_iter(output.lines().rev().take(40));
         let count_losses = |lines: &[&str]| lines.iter().filter(|line| line.contains("Lost writes")).count();
         assert_eq!(count_losses(&end), count_losses(&Vec::from_iter(output.lines())));
-        if !output.contains("Report:") {
+        if let Some(verdict) = output.lines().find(|line| line.contains(RECOVERED)) {
+            assert_eq!(count_losses(&end) == 0, verdict.contains("none lost"), "{verdict}");
+        }
+        if !output.contains(REPORT) {
             return assert!(output.contains("were skipped"));
         }
         // Two titles, eight incidents, two lines on decisions and an empty line precede the first table.
         let progress = rows(&output).skip_while(|line| !line.contains("drill.log")).skip(1);
-        assert!((1..=13).contains(&progress.take_while(|line| !line.contains("Report:")).count()));
+        assert!((1..=13).contains(&progress.take_while(|line| !line.contains(REPORT)).count()));
     };
     write_answers(&tree, |_| true);
     refuse_votes_in_the_current_epoch(&tree);
     drill_all(&["No replica has replaced the master", "Exercise 9.3 ", "exit 1"]);
     write_answers(&tree, |_| true);
-    drill_all(&["Your code decided", "Recovered.", "exit 0"]);
+    drill_all(&["Your code decided", RECOVERED, "exit 0"]);
     assert!(files::read(&tree.join("progress.toml")).expect("the progress").contains("evening-capstone"));
     write_answers(&tree, |exercise| exercise.core);
-    drill_all(&["Your code decided", "reference: ", "Recovered.", "exit 0"]);
+    drill_all(&["Your code decided", "reference: ", RECOVERED, "exit 0"]);
     write_answers(&tree, |_| false);
     write_mistakes(&tree, &EVENING_MISTAKES);
     drill_all(&[
@@ -290,7 +306,7 @@ fn capstone_passes_with_correct_answers_and_identifies_a_wrong_answer() {
         "exit 1",
     ]);
     write_answers(&tree, |_| false);
-    drill_all(&["You have written nothing yet", "Recovered.", "exit 0"]);
+    drill_all(&["You have written nothing yet", RECOVERED, "exit 0"]);
 }
 
 /// Runs a drill, which must print these texts and leave no node running. Returns its output.

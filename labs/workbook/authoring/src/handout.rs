@@ -70,7 +70,8 @@ mod tests {
         assert!(count.sealed >= declared && declared > 0, "{} of {declared}", count.sealed);
         assert_eq!(leaks::find(&repo, folder.path()).unwrap(), Vec::new());
         assert!(!folder.path().join(".git").exists() && !folder.path().join(".ci").exists());
-        assert!(!folder.path().join("solutions/from-scratch/patches").exists());
+        let patches = "solutions/from-scratch/patches";
+        assert!(repo.path(patches).exists() && !folder.path().join(patches).exists());
         // An existing handout is not overwritten.
         assert!(make(&repo, &files, folder.path(), &Handout::with_key(None)).is_err());
         // The handout is a valid workbook with the same exercises and starters.

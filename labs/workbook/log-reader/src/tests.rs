@@ -171,7 +171,8 @@ fn utf_16_and_logs_without_a_year_are_read() {
                     7:S 01 Jan 00:00:00.000 * Connecting to MASTER h:1\n\
                     7:S 31 Dec 23:59:59.000 # Connection with master lost.";
     let text = account(&[("a", new_year)]);
-    assert!(text.find("23:59:59") < text.find("00:00:01") && text.contains("(31 Dec)"), "{text}");
+    let [before, after] = ["23:59:59", "00:00:01"].map(|time| text.find(time).expect(&text));
+    assert!(before < after && text.contains("(31 Dec)"), "{text}");
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! `cluster status` says whether writes are accepted, and the commands that we suggest work.
 
+use crate::ports::SILENT;
 use crate::workbook::Workbook;
 
 /// `small ARGUMENTS` runs `cluster` in a terminal of 80 by 24, and saves what stays visible in `screen`.
@@ -98,7 +99,7 @@ fn heal_waits_until_a_suspended_node_is_resumed() {
 fn a_node_with_a_password_is_not_reported_as_silent() {
     let script = "cargo workbook cluster up; ha-cli -p 7000 CONFIG SET requirepass secret; small status";
     let screen = expect(script, &["Cannot tell", ":7000", "requires a password"]);
-    assert!(!screen.contains("does not answer"), "{screen}");
+    assert!(!screen.contains(SILENT), "{screen}");
 }
 
 #[test]

@@ -2,6 +2,18 @@
 
 use crate::workbook::Workbook;
 
+/// What `status` says about a replica that is not connected to its master.
+pub(crate) const LINK_DOWN: &str = "link down";
+
+#[test]
+#[ignore = "uses the book's ports"]
+fn status_shows_that_a_replica_has_lost_its_master() {
+    let script = "
+        cargo workbook cluster up; cargo workbook cluster kill master
+        await link_status:down ha-cli -p 7001 INFO replication; cargo workbook cluster status";
+    Workbook::new().expect(script, &["has crashed", LINK_DOWN]);
+}
+
 #[test]
 #[ignore = "uses the book's ports"]
 fn kill_selects_a_node_by_its_current_role_or_its_port() {

@@ -18,6 +18,7 @@ fn a_second_terminal_finds_watches_kills_and_stops_the_servers() {
         await master_link_status:up ha-cli -p 7101 INFO
         await NOAUTH ha-cli -p 7102 PING"#;
     workbook.expect(first_terminal, &[]);
+    assert!(workbook.processes().len() >= 5, "the five servers are running");
     let folder = "cd target/scratch-1";
     let expected = ["7103  master", "└─ 7101", "requires a password", "watches 7100", folder, folder];
     workbook.expect("cargo workbook cluster status; cargo workbook scratch --keep", &expected);

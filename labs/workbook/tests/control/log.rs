@@ -1,6 +1,13 @@
 //! `cluster log`, and the commands that point to it or share its rows.
 
+use crate::ports::SILENT;
 use crate::workbook::Workbook;
+
+/// What the account says about writes that did not reach the promoted replica.
+const NEVER_GOT: &str = "never got";
+
+/// The row of one node that was asked to stop.
+const SHUTS_DOWN: &str = "shuts down";
 
 #[test]
 #[ignore = "uses the book's ports"]
@@ -15,13 +22,22 @@ fn the_log_has_the_readers_actions_and_survives_down_but_not_new_nodes() {
         cargo workbook cluster down > /dev/null
         cargo workbook cluster log; cargo workbook cluster log --lines
         (cd / && cat "$OLDPWD/target/cluster/replica.log" | cargo workbook cluster log -)
-        cargo workbook cluster up --shape star > /dev/null; cargo workbook cluster log"#;
+        cargo workbook cluster up --shape star > /dev/null; cargo workbook cluster log
+        echo '1:M 02 Jan 2027 10:00:00.000 * User requested shutdown...' | cargo workbook cluster log -"#;
     let pointer = "Roles have changed. To see what happened: cargo workbook cluster log";
-    let account =
-        ["replica replaced master", "partition: replica from the others", "heal", "master discarded"];
-    let rest = ["Requested offset for second ID", "node replaced 127.0.0.1:7000", "show no failure"];
+    let account = [
+        "replica replaced master",
+        "partition: replica from the others",
+        "heal",
+        "master discarded",
+        NEVER_GOT,
+    ];
+    let rest =
+        ["Requested offset for second ID", "node replaced 127.0.0.1:7000", "show no failure", SHUTS_DOWN];
     let screen = Workbook::new().expect(script, &[&[pointer, pointer][..], &account, &rest].concat());
-    assert!(!screen.contains("replica  shuts down"), "{screen}");
+    // Nodes that stop together would share a row, with the verb in the plural.
+    let is_shutdown = |line: &str| line.contains(SHUTS_DOWN) || line.contains("shut down");
+    assert!(!screen.lines().any(|line| line.contains("replica") && is_shutdown(line)), "{screen}");
 }
 
 #[test]
@@ -44,7 +60,7 @@ fn a_master_that_loads_an_older_snapshot_had_got_the_writes_that_it_lost() {
         await discarded cargo workbook cluster log; cargo workbook cluster log"#;
     let screen =
         Workbook::new().expect(script, &["that master lacked after it had restarted from older files"]);
-    assert!(!screen.contains("never got"), "{screen}");
+    assert!(!screen.contains(NEVER_GOT), "{screen}");
 }
 
 #[test]
@@ -68,5 +84,5 @@ fn watch_reports_what_the_nodes_log_and_nothing_about_a_slow_node() {
         ha-cli -p 7001 REPLICAOF NO ONE; await "replica: promoted to master" cat screen
         cat screen"#;
     let screen = Workbook::new().expect(script, &[]);
-    assert!(!screen.contains("does not answer"), "{screen}");
+    assert!(!screen.contains(SILENT), "{screen}");
 }

@@ -4,6 +4,9 @@ use std::net::TcpListener;
 
 use crate::workbook::Workbook;
 
+/// What `status` says about a node that is running but does not reply.
+pub(crate) const SILENT: &str = "does not answer";
+
 #[test]
 #[ignore = "uses the book's ports"]
 fn a_drill_moves_to_free_ports_unless_its_port_was_named() {
@@ -39,7 +42,7 @@ fn status_and_up_name_a_silent_program_on_the_port_of_a_crashed_node() {
     let script = "
         cargo workbook cluster up; cargo workbook cluster kill master
         kill -STOP $(cat target/cluster/replica.pid); cargo workbook cluster status";
-    let screen = workbook.expect(script, &["has crashed", "does not answer"]);
+    let screen = workbook.expect(script, &["has crashed", SILENT]);
     assert!(!screen.contains("another program"), "{screen}");
     let _silent = TcpListener::bind("127.0.0.1:7000").unwrap();
     let expected = [

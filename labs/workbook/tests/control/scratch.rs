@@ -4,10 +4,14 @@ use std::net::TcpListener;
 use std::process::Command;
 use std::{env, fs};
 
+use crate::start::HAS_EXITED;
 use crate::workbook::Workbook;
 
 /// Runs the line, and prints "refused" if it fails and stays in the workbook's root.
 const REFUSED: &str = r#"eval "$(cargo workbook scratch)" || test ! -e Cargo.toml || echo refused"#;
+
+/// How the line introduces a problem that does not stop it, such as a taken port.
+const WARNING: &str = "warning";
 
 pub(crate) fn shells() -> impl Iterator<Item = &'static str> {
     ["bash", "zsh", "fish"].into_iter().filter(|shell| {
@@ -54,7 +58,7 @@ fn the_nodes_and_the_servers_of_a_closed_terminal_are_stopped() {
         r#"eval "$(cargo workbook scratch)"; test -z "$(ls)""#,
         &["Stopped 3 servers", "cargo workbook cluster up --shape pair"],
     );
-    assert!(!screen.contains("warning"), "{screen}");
+    assert!(!screen.contains(WARNING), "{screen}");
     assert_eq!(workbook.processes(), []);
 }
 
@@ -86,7 +90,7 @@ fn a_server_whose_data_lies_elsewhere_and_other_programs_are_left_running() {
         eval "$(cargo workbook scratch)"
         for port in 7071 7072 7073; do ha-cli -p $port GET key; done; kill -0 $other"#;
     let screen = Workbook::new().expect(script, &["kept by 7071", "kept by 7072", "kept by 7073"]);
-    assert!(!screen.contains("Stopped") && !screen.contains("warning"), "{screen}");
+    assert!(!screen.contains("Stopped") && !screen.contains(WARNING), "{screen}");
 }
 
 #[test]
@@ -101,6 +105,7 @@ fn all_holders_are_named_at_once_with_a_command_that_stops_the_servers() {
         let pids = workbook.expect(servers, &[]);
         let (first, second) = pids.trim().split_once(' ').unwrap();
         let expected = [
+            WARNING,
             &format!("ports 7110, 17110: ha-server (process {first})"),
             &format!("port 7111: ha-server (process {second})"),
             "port 7122: ",
@@ -143,7 +148,7 @@ fn the_nodes_that_start_is_still_building_are_stopped_and_the_book_is_not() {
         await 'To start them again' cat start.log; cat messages start.log
         ha-cli -p 7000 PING || ha-cli -p 7099 ECHO 'only the book'"#;
     let screen = workbook.expect(script, &["cluster up --shape cluster", "still served", "only the book"]);
-    assert!(!screen.contains("has exited"), "{screen}");
+    assert!(!screen.contains(HAS_EXITED), "{screen}");
 }
 
 #[test]

@@ -15,6 +15,7 @@ use client::cluster_nodes::{self, NodeLine};
 use client::{Connection, Reply, info};
 use core_types::Rng;
 
+use crate::cluster::LINK_DOWN;
 use crate::workbook::Workbook;
 
 /// The seeds of a push: a pair with real Redis, sentinels that demote a promoted replica, and a cluster in
@@ -391,7 +392,7 @@ fn commands(screen: &str) -> Vec<String> {
 fn is_healthy(screen: &str) -> bool {
     let headline = Vec::from_iter(screen.lines().skip(1).take_while(|line| !line.is_empty()));
     matches!(headline[..], [verdict] if verdict.contains("Writes are accepted"))
-        && !screen.contains("link down")
+        && !screen.contains(LINK_DOWN)
 }
 
 fn entries(folder: &Path) -> impl Iterator<Item = PathBuf> {

@@ -10,6 +10,9 @@ const START: &str = "
 /// Presses Ctrl-C in `start`, which must then succeed.
 const INTERRUPT: &str = "kill -INT $start; wait $start";
 
+/// What `start` says about a single node that has ended.
+pub(crate) const HAS_EXITED: &str = "has exited";
+
 #[test]
 #[ignore = "uses the book's ports"]
 fn the_book_is_served_while_ports_are_taken_and_the_advice_starts_the_nodes() {
@@ -33,6 +36,16 @@ fn ctrl_c_mentions_the_servers_that_it_leaves_in_a_scratch_folder() {
          {INTERRUPT}; tail -n 1 start.log; ha-cli -p 7110 PING"
     );
     Workbook::new().expect(&script, &["kill master --watch", "is served", "cluster down", "PONG"]);
+}
+
+#[test]
+#[ignore = "uses the book's ports"]
+fn a_node_that_crashes_is_reported() {
+    let script = format!(
+        "{START}
+         cargo workbook cluster kill replica; await 'replica {HAS_EXITED}' cat start.log"
+    );
+    Workbook::new().expect(&script, &["has crashed"]);
 }
 
 #[test]

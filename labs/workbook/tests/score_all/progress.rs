@@ -65,14 +65,19 @@ fn an_edited_answer_is_marked_until_it_is_scored_or_reset() {
 
 #[test]
 fn a_finished_core_is_done_until_it_is_edited() {
+    const DONE: &str = "Done";
     let copy = untouched_copy();
     let catalog = Catalog::parse(include_str!("../../../../tests/lab-2/catalog.json")).unwrap();
     let core: Vec<_> = catalog.exercises.iter().filter(|one| one.core).map(|one| one.id.as_str()).collect();
     score(&copy, "2", &lab_2(&core, State::Passed));
     let row = format!("core: {0} of {0} ✓  0 of {1}", core.len(), catalog.exercises.len() - core.len());
-    assert!(!assert_says(&copy, &[], &row).contains("of 100"));
+    let overview = assert_says(&copy, &[], &row);
+    assert!(overview.contains(DONE), "{overview}");
+    // The points are one word, without a total that only the extras can reach. No quiz has been taken.
+    let after_extras = overview.split_once(row.as_str()).unwrap().1;
+    assert_eq!(after_extras.split_whitespace().nth(1), Some("0"), "{overview}");
     write(&copy, core[0], "f(2)");
-    assert!(!assert_says(&copy, &[], &format!("core: {0} of {0}*", core.len())).contains("Done"));
+    assert!(!assert_says(&copy, &[], &format!("core: {0} of {0}*", core.len())).contains(DONE));
 }
 
 #[test]
@@ -135,6 +140,7 @@ fn each_cost_has_new_hints_after_those_of_the_design_are_used_up() {
 
 #[test]
 fn mistyped_progress_is_reported_and_backed_up() {
+    const WARNING: &str = "warning";
     for (mistyped, error) in [
         ("[exercises.\"5.1\"]\nstatus = \"passed\"", "line 5: unknown field `status`"),
         ("[exercises.5.1]\nstate = \"passed\"", "line 4: unknown field `1`"),
@@ -146,9 +152,10 @@ fn mistyped_progress_is_reported_and_backed_up() {
         let text = format!("[exercises.\"1.1\"]\nstate = \"passed\"\n\n{mistyped}\n");
         let read = |path: &str| fs::read_to_string(copy.path().join(path)).unwrap();
         fs::write(copy.path().join("progress.toml"), &text).unwrap();
-        assert!(assert_says(&copy, &[], error).contains("backed up as"));
+        let output = assert_says(&copy, &[], error);
+        assert!(output.contains(WARNING) && output.contains("backed up as"), "{output}");
         assert_eq!(read("progress-backup/001/progress.toml"), text);
         assert!(read("progress.toml").contains("[exercises.\"1.1\"]\nstate = \"passed\""));
-        assert!(!workbook(&copy, &[]).1.contains("warning"));
+        assert!(!workbook(&copy, &[]).1.contains(WARNING));
     }
 }

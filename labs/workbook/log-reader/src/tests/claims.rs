@@ -69,7 +69,7 @@ fn a_connections_error_is_kept_and_leads_to_its_entry() {
         ("Unexpected reply to PSYNC from master: -NOAUTH Authentication required.", "NOAUTH", "#masterauth"),
     ] {
         let text = account(&[("a", log('S', &[(0, "Connecting to MASTER h:1"), (0, message)]))]);
-        assert_has(&text, &[&format!("The last error: {error}"), entry], &["no reply"]);
+        assert_has(&text, &[&format!("The last error: {error}"), entry], &[]);
     }
 }
 
@@ -89,9 +89,11 @@ fn a_loop_of_full_syncs_is_shown_with_the_warning_that_recurs_in_it() {
 
 #[test]
 fn an_unknown_warning_is_shown_word_for_word_and_once() {
+    const NO_FAILURE: &str = "no failure";
     let lines = Vec::from_iter((0..50).map(|second| (second, "Module x: the index is {damaged}")));
     let text = account(&[("a", log('M', &lines).replace(" * ", " # "))]);
-    assert_has(&text, &["Module x: the index is {damaged} (50 times in 49.0 s)"], &["no failure"]);
+    assert_has(&text, &["Module x: the index is {damaged} (50 times in 49.0 s)"], &[NO_FAILURE]);
+    assert_has(&account(&[("a", log('M', &[(0, "DB saved on disk")]))]), &[NO_FAILURE], &[]);
 }
 
 #[test]

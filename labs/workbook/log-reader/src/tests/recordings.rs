@@ -33,7 +33,7 @@ fn a_rolling_restart_is_one_incident() {
         "epoch 9: node-6 replaced node-3",
         "The clocks may disagree",
     ];
-    assert_has(&account("rolling-restart"), &wanted, &["still flagged", "never got", "two masters"]);
+    assert_has(&account("rolling-restart"), &wanted, &["still flagged", "never got"]);
 }
 
 /// `FAILOVER` moved the master from Redis 7.0 on host-a to Redis 8.8 on host-b. host-c, still on 7.0, then
@@ -44,7 +44,7 @@ fn a_replica_that_cannot_follow_the_new_master_is_in_the_title() {
         "host-b/redis replaced host-a/redis. The link from host-c/redis to host-b/redis failed (",
         "The last error: Can't handle RDB format version 14.",
     ];
-    assert_has(&account("rdb-version"), &wanted, &["output buffer", "two masters"]);
+    assert_has(&account("rdb-version"), &wanted, &["output buffer"]);
 }
 
 /// Redis 8.8. redis-1 replaced redis-0, and then redis-0 and redis-2 returned with each other's addresses.

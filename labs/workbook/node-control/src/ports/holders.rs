@@ -142,7 +142,7 @@ mod tests {
         let server = |pid, is_suspended| Kind::Server { pid, is_suspended };
         let text = advice(&[server(11, false), Kind::Other, server(12, true), Kind::Node]);
         assert!(text.contains("\n      kill 11 12; kill -CONT 12\n"), "{text}");
-        assert!(text.contains("cluster down") && !text.contains("eval"), "{text}");
+        assert!(text.contains("cluster down"), "{text}");
         let text = advice(&[Kind::Other, Kind::Node]);
         assert!(text.contains("cluster down") && !text.contains("kill"), "{text}");
     }

@@ -5,6 +5,9 @@ use crate::answers::verdict;
 use crate::experiments::{Conditions, Hang, load};
 use crate::testbed::node_failure::{Cause, NodeFailure};
 
+/// What the report calls a promise whose experiment gave no result.
+const INCONCLUSIVE: &str = "inconclusive";
+
 fn ids(texts: &[&str]) -> Vec<ExerciseId> {
     texts.iter().map(|text| ExerciseId::of(text)).collect()
 }
@@ -71,8 +74,16 @@ fn a_hang_or_a_panic_is_not_called_a_broken_promise() {
         let text = report(&promises, &["5.5"]);
         assert!(text.contains(&format!("✗ one vote per epoch (5.5): sentinel-1 {expected}")), "{text}");
         assert!(text.contains(&format!("A node {expected}.")) && text.contains("were skipped"), "{text}");
-        assert!(!text.to_lowercase().contains("broken") && !text.contains("inconclusive"), "{text}");
+        assert!(!text.to_lowercase().contains("broken") && !text.contains(INCONCLUSIVE), "{text}");
     }
+}
+
+#[test]
+fn an_experiment_without_a_result_is_inconclusive() {
+    let mut promises = kept(&["5.1"]);
+    experiment_of(&mut promises, "5.1").verdict = Verdict::Inconclusive("no vote was logged".into());
+    let text = report(&promises, &[]);
+    assert!(text.contains(&format!("{INCONCLUSIVE}, because no vote was logged.")), "{text}");
 }
 
 #[test]
@@ -104,5 +115,8 @@ fn a_suggestion_leaves_the_promise_and_the_damage_to_the_prediction() {
     let promises = kept(&["5.2"]);
     let text = suggestion(&promises, &[&Exercise { id: ExerciseId::of("5.2"), ..Exercise::default() }]);
     assert!(text.contains("Predict") && text.contains("just the quorum"), "{text}");
-    assert!(!text.contains("majority") && !text.contains("halves"), "{text}");
+    let (name, damage) = ("majority", "halves");
+    let mut declared = promises.iter().map(|promise| &promise.declared);
+    assert!(declared.any(|promise| promise.name.contains(name) && promise.breaks.contains(damage)));
+    assert!(!text.contains(name) && !text.contains(damage), "{text}");
 }

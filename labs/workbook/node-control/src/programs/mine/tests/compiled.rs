@@ -122,6 +122,7 @@ fn warnings_about_hidden_bodies_are_dropped_and_the_learners_errors_are_shown() 
 
 #[test]
 fn no_message_quotes_a_line_that_only_the_copy_has() {
+    let mut quoted = 0;
     for (body, item, expected) in [
         ("        if count > 0 {\n            return 1;\n        2", "pub struct", "unclosed delimiter"),
         ("        let one = 1;\n        one;", "pub struct", "mismatched types"),
@@ -137,8 +138,10 @@ fn no_message_quotes_a_line_that_only_the_copy_has() {
             let Ok(number) = number.trim().parse::<usize>() else { continue };
             let line = own.lines().nth(number - 1).unwrap_or_default();
             assert!(code.ends_with(line.trim()) && code.len() <= line.len() + 2, "{messages}");
+            quoted += 1;
         }
     }
+    assert!(quoted > 0, "no quoted line was recognised");
 }
 
 #[test]
