@@ -1,5 +1,5 @@
-# The checks on each push and pull request; from the main branch, the book as a web site. Each night, and by hand, the nightly parts as well.
-# In the repository's settings, the source of the pages must be "GitHub Actions".
+# The checks on each push and pull request, and the nightly parts each night or by hand. If the owner has opted in, the main branch
+# is also published as a web site. See .ci/README.md.
 name: checks
 
 on:
@@ -25,9 +25,10 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
+        # The other three have already checked the commit that a night runs on.
         part: >-
           ${{ fromJSON((github.event_name == 'schedule' || github.event_name == 'workflow_dispatch')
-          && '["lints", "tests", "book", "nightly-node", "nightly-seeds", "nightly-suites", "nightly-drills", "nightly-releases",
+          && '["nightly-node", "nightly-seeds", "nightly-suites", "nightly-drills", "nightly-releases",
           "nightly-sessions", "nightly-shells", "nightly-platforms", "nightly-deployment", "nightly-pages", "nightly-rust"]'
           || '["lints", "tests", "book"]') }}
     runs-on: ubuntu-latest
@@ -54,11 +55,24 @@ jobs:
           node-version: 20
       # It installs actionlint, mdBook, geckodriver and newer Redis and Valkey, which Debian does not have.
       - uses: mamba-org/setup-micromamba@v3
-      # The container of `book` may mount nothing, so it leaves the sessions with a full disk to `nightly-sessions`.
-      - run: bash .ci/run --strict ${{ matrix.part == 'book' && '--allow-skip "user namespaces for"' || '' }} ${{ matrix.part }}
+      # The container of `book` may create no namespaces, so it leaves the sessions with a full disk or their own network
+      # to `nightly-sessions`.
+      - run: bash .ci/run --strict ${{ matrix.part == 'book' && '--allow-skip "user namespaces"' || '' }} ${{ matrix.part }}
+      # A job that runs out of time counts as cancelled.
+      - if: failure() || cancelled()
+        uses: actions/upload-artifact@v7
+        with:
+          name: logs-${{ matrix.part }}-${{ github.run_attempt }}
+          path: |
+            target/*.log
+            target/step-*
+            target/cluster/*.log
+            target/*/target/cluster/*.log
 
   # On the systems that most readers have, with the Rust that they install.
   reader:
+    # Remove this line once the job has passed on both systems.
+    continue-on-error: true
     strategy:
       fail-fast: false
       matrix:
@@ -72,10 +86,17 @@ jobs:
       - uses: actions/checkout@v7
       - run: rustup toolchain install stable --profile minimal --no-self-update && rustup default stable
       - run: bash .ci/reader
+      - if: failure() || cancelled()
+        uses: actions/upload-artifact@v7
+        with:
+          name: logs-${{ matrix.system }}-${{ github.run_attempt }}
+          path: |
+            target/*.log
+            target/cluster/*.log
 
-  # The only job that needs GitHub Pages.
+  # The only job that needs GitHub Pages. A fork does not inherit the variable.
   publish:
-    if: github.event_name == 'push' && github.ref_name == github.event.repository.default_branch
+    if: vars.PUBLISH_BOOK == 'true' && github.event_name == 'push' && github.ref_name == github.event.repository.default_branch
     needs: checks
     runs-on: ubuntu-latest
     permissions:

@@ -66,7 +66,11 @@ fn the_book_is_served_if_the_nodes_cannot_be_built_or_started() {
         ("mkdir -p target/cluster; touch target/cluster/replica", "cannot prepare"),
     ] {
         let script = format!("{obstacle} {START}\nha-cli -p 7000 PING || {INTERRUPT}");
-        Workbook::new().expect(&script, &[reason, "cluster up --shape pair", "is served", "refused"]);
+        // `.ci/reader` stops waiting for the nodes at the first of these texts.
+        Workbook::new().expect(
+            &script,
+            &["The nodes did not start", reason, "cluster up --shape pair", "is served", "refused"],
+        );
     }
 }
 
