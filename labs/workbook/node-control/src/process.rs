@@ -63,7 +63,7 @@ pub fn is_ours(pid: u32, log: &Path) -> bool {
 /// Windows does not say which process has a file open. So the log must be open for writing, and this process
 /// must be the last one that has announced its start there.
 #[cfg(windows)]
-pub(crate) fn is_ours(pid: u32, log: &Path) -> bool {
+pub fn is_ours(pid: u32, log: &Path) -> bool {
     use std::fs::{self, File};
     use std::os::windows::fs::OpenOptionsExt;
     const FILE_SHARE_READ: u32 = 1;
@@ -111,7 +111,7 @@ pub fn signal(pid: u32, signal: Signal) -> Result<()> {
 
 /// Windows has no signals, so it can only kill a process. Check [`is_ours`] first.
 #[cfg(windows)]
-pub(crate) fn signal(pid: u32, signal: Signal) -> Result<()> {
+pub fn signal(pid: u32, signal: Signal) -> Result<()> {
     anyhow::ensure!(signal == Signal::Kill, "Windows cannot freeze a process; use WSL");
     let output = detach(&mut Command::new("taskkill")).args(["/F", "/PID", &pid.to_string()]).output();
     let status = output.with_context(|| format!("cannot kill process {pid}"))?.status;

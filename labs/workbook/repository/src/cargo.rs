@@ -17,7 +17,6 @@ pub fn cargo() -> Command {
 /// The folders to which cargo writes. By default both are `target`.
 pub struct CargoFolders {
     /// For finished programs.
-    #[cfg_attr(windows, expect(dead_code, reason = "Windows does not build ahead"))]
     pub target: PathBuf,
     /// For everything else.
     pub build: PathBuf,

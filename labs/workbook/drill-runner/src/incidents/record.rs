@@ -194,7 +194,7 @@ mod tests {
     fn a_drill_tolerates_losing_the_last_writes_of_a_replaced_master() {
         for (lost, forbidden, why) in [
             (&[][..], 0, "nothing is lost"),
-            (&[2, 3], 0, "the master crashed before the next checkpoint"),
+            (&[2, 3], 0, "the master was replaced in the same incident"),
             (&[1, 2, 3], 1, "every replica had write 1"),
             (&[5], 1, "the new master acknowledged it"),
             (&[8], 1, "it came after the last incident"),

@@ -248,8 +248,8 @@ fn credit_statement(exercise: &Exercise) -> String {
         None => ("decided", &[][..]),
     };
     format!(
-        "::core_types::learner::ran(&::core_types::learner::Exercise {{ id: \"{}\", phrase: {phrase:?}, log: &{log:?} }});",
-        exercise.id
+        "::core_types::learner::ran(&::core_types::learner::Exercise {{ id: ({}, {}), phrase: {phrase:?}, log: &{log:?} }});",
+        exercise.id.lab, exercise.id.number
     )
 }
 

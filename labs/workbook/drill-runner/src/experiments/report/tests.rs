@@ -105,8 +105,8 @@ fn a_broken_promise_skips_the_incidents_unless_their_logs_are_wanted_for_another
         (broken(), &["5.2", "5.5"], true, true),
     ] {
         let experiment = Experiment { verdict, ..experiment_of(&mut kept(&["5.2"]), "5.2").clone() };
-        let attack = Conditions { failing: &ids(failing), wants_logs, hang: &Hang::default() };
-        assert_eq!(attack.needs_incidents(&[experiment]), expected, "{failing:?}, {wants_logs}");
+        let conditions = Conditions { failing: &ids(failing), wants_logs, hang: &Hang::default() };
+        assert_eq!(conditions.needs_incidents(&[experiment]), expected, "{failing:?}, {wants_logs}");
     }
 }
 
