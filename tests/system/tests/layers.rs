@@ -73,11 +73,16 @@ fn the_log_credits_only_the_exercises_that_the_learner_wrote() {
     // `drill` does all this in one command, and stops the nodes that it starts.
     bench.run("cluster down");
     let drill = bench.run("drill 5");
-    for part in ["master: runs → down", "lab 5  yours: 5.1, 5.2;  reference: 5.3 to 5.8", "Recovered."] {
+    for part in ["lab 5  yours: 5.1, 5.2;  reference: 5.3 to 5.8", "Recovered."] {
         assert!(drill.contains(part), "no \"{part}\" in\n{drill}");
     }
     let details = std::fs::read_to_string(tree.join("target/cluster/drill.log")).expect("the drill's log");
-    for part in ["voted by your code (5.1)", "votes counted by your code (5.2)", "stopped sentinel-1"] {
+    for part in [
+        "master: runs → down",
+        "voted by your code (5.1)",
+        "votes counted by your code (5.2)",
+        "stopped sentinel-1",
+    ] {
         assert!(details.contains(part), "no \"{part}\" in\n{details}");
     }
     if cfg!(unix) {
