@@ -153,7 +153,7 @@ export class Browser {
 
     /**
      * Waits for a visible element that contains `text`, and scrolls to it. The page does not return the element, because
-     * a scene may redraw it before the driver has read it, which is an error in Firefox.
+     * a scene may redraw it before the driver has read it, which the driver reports as stale.
      * @type {(selector: string, text?: string) => Promise<void>}
      */
     async find(selector, text = "") {
