@@ -1,5 +1,6 @@
 //! The check for stale builds, with the real cargo and a tiny lab that has a library and two programs.
 
+use std::env;
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -73,16 +74,24 @@ impl TinyLab {
         let messages = lab.cargo("test --test score --no-run --message-format json");
         let mut messages = messages.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
         let suite = messages.find(|message| message["target"]["name"] == "score").unwrap();
-        let harness = PathBuf::from(suite["executable"].as_str().unwrap()).with_extension("harness");
+        lab.0.program = PathBuf::from(suite["executable"].as_str().unwrap()).with_extension("harness");
+        lab
+    }
+
+    /// Puts the copy of this program in place. Newer versions of cargo empty the suite's folder whenever they
+    /// build the suite again.
+    fn ensure_harness(&self) {
+        let (original, copy) = (env::current_exe().unwrap(), &self.0.program);
+        if copy.exists() {
+            return;
+        }
 
         // Another process copies the program. If we did, a child that another test is starting could inherit
         // the open file, and keep it from being run.
-        match Command::new("cp").arg(&lab.0.program).arg(&harness).status() {
+        match Command::new("cp").arg(&original).arg(copy).status() {
             Ok(status) => assert!(status.success()),
-            Err(_) => drop(fs::copy(&lab.0.program, &harness).unwrap()),
+            Err(_) => drop(fs::copy(original, copy).unwrap()),
         }
-        lab.0.program = harness;
-        lab
     }
 
     fn cargo(&self, arguments: &str) -> String {
@@ -127,6 +136,7 @@ impl TinyLab {
 
     #[track_caller]
     fn run_harness(&self, expected: Outcome) -> String {
+        self.ensure_harness();
         let _ = fs::remove_dir_all(self.0.path(HISTORY));
         let (succeeds, screen) = self.0.run("9.1");
         let outcome = match (screen.contains("test result"), screen.contains("stale")) {
