@@ -57,6 +57,9 @@ mod limits;
 mod line;
 mod number;
 
+// Answers may use these crates. Naming them here keeps cargo from warning that they are unused.
+use {itoa as _, memchr as _};
+
 pub use decoder::CommandDecoder;
 pub use encoder::Encoder;
 pub use error::{FrameError, HelloError, ProtocolError};

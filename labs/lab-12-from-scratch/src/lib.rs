@@ -17,4 +17,7 @@
 // The last two lines of `Cargo.toml` turn off a few warnings, such as those about unused variables.
 // While bodies are missing, what they will use looks unused or odd. Delete these two lines when you are done.
 
+// The client may use this crate. Naming it here keeps cargo from warning that it is unused.
+use crc16 as _;
+
 // Code that several programs share can go here. They import it from `lab_12`.

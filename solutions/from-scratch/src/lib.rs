@@ -8,4 +8,7 @@
 //!
 //! The crate `kit` (`labs/given/kit`) has their arguments, a RESP connection and a reader for snapshots.
 
+// The client may use this crate. Naming it here keeps cargo from warning that it is unused.
+use crc16 as _;
+
 // Code that several programs share can go here. They import it from `solution_12`.

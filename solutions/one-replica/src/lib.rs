@@ -52,6 +52,9 @@ pub mod stream;
 pub mod task;
 pub mod transfer;
 
+// Answers may use this crate. Naming it here keeps cargo from warning that it is unused.
+use memchr as _;
+
 pub use attachment::{Attachment, Phase};
 pub use gate::{CommandTraits, Gate, Refusal, expired_key, may_run};
 pub use handshake::{LinkConfig, Next, PsyncReply, Step, command, on_reply, parse_psync_reply};

@@ -5,6 +5,10 @@
 //! - Memory freed by a large deletion is returned to the OS. The allocator purges free memory only when it is
 //!   called, and a server may be idle after a flush.
 
+// Only a release build allocates with it, so cargo would warn in a debug build that it is unused.
+#[cfg(feature = "mimalloc")]
+use mimalloc as _;
+
 /// Disables transparent huge pages for this process.
 #[cfg(target_os = "linux")]
 #[expect(unsafe_code, reason = "no safe wrapper knows this call")]

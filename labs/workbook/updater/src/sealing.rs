@@ -200,6 +200,12 @@ mod tests {
     }
 
     #[test]
+    fn the_macro_opens_what_sealing_writes() {
+        assert!(handout::sealed("1 + 2", " ").contains("f089859a7a33c7b66d31e32fb0"));
+        assert_eq!(seal::open!("f089859a7a33c7b66d31e32fb0"), 3);
+    }
+
+    #[test]
     fn sealing_hides_bodies_and_removes_tests() {
         let text = "/// Documented.\npub fn one() -> u8 {\n    // <exercise 0.1>\n    1 + 0\n    // </exercise>\n}\n\n\
                     #[cfg(test)]\nmod tests {\n    // One.\n}\n";
