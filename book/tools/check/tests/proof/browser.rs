@@ -17,6 +17,23 @@ pub(crate) static PAGES: LazyLock<PathBuf> = LazyLock::new(|| {
     output
 });
 
+/// The named keys, with their virtual key codes.
+const KEYS: [(&str, u32); 10] = [
+    ("Backspace", 8),
+    ("Tab", 9),
+    ("Enter", 13),
+    ("Escape", 27),
+    ("End", 35),
+    ("Home", 36),
+    ("ArrowLeft", 37),
+    ("ArrowUp", 38),
+    ("ArrowRight", 39),
+    ("ArrowDown", 40),
+];
+
+/// The prefixes of modified keys, with their bits in the DevTools protocol.
+const MODIFIERS: [(&str, u8); 2] = [("Control+", 2), ("Shift+", 8)];
+
 /// A page, and the index of a scene on it.
 pub(crate) type Scene = (String, usize);
 
@@ -70,25 +87,81 @@ impl Reader {
         self.browser.call(method, &params).expect(method)
     }
 
-    /// Presses and releases keys with real input events.
+    /// Presses and releases keys with real input events. A key is a name from `KEYS` or one character, and may
+    /// have a modifier: `Shift+Tab`, `Control+a`.
     pub(crate) fn press(&mut self, keys: &[&str]) {
-        const CODES: [(&str, u32); 4] = [("Tab", 9), ("Enter", 13), ("ArrowLeft", 37), ("ArrowRight", 39)];
         for key in keys {
-            let (_, code) = CODES.iter().find(|(name, _)| name == key).expect("a known key");
-            for (kind, text) in [("keyDown", if *key == "Enter" { "\r" } else { "" }), ("keyUp", "")] {
-                let params = json!({ "type": kind, "key": key, "code": key, "windowsVirtualKeyCode": code, "text": text });
+            let modified = MODIFIERS.iter().find_map(|(name, bit)| Some((key.strip_prefix(name)?, *bit)));
+            let (key, modifiers) = modified.unwrap_or((key, 0));
+            let (code, text) = match KEYS.iter().find(|(name, _)| *name == key) {
+                Some((_, code)) => (*code, if key == "Enter" { "\r" } else { "" }),
+                None => {
+                    let ch: char = key.parse().expect("a known key, or one character");
+                    // The codes of punctuation are not ASCII: that of `%` would be the left arrow.
+                    let has_code = ch.is_ascii_alphanumeric() || ch == ' ';
+                    (if has_code { u32::from(ch.to_ascii_uppercase()) } else { 0 }, key)
+                }
+            };
+            for (kind, text) in [("keyDown", text), ("keyUp", "")] {
+                let params = json!({
+                    "type": kind, "key": key, "windowsVirtualKeyCode": code, "text": text, "modifiers": modifiers,
+                });
                 self.call("Input.dispatchKeyEvent", params);
             }
         }
     }
 
-    /// Clicks the centre of an element.
-    pub(crate) fn click(&mut self, element: &str) {
-        let at = self.value(&format!("middle({element})"));
-        for kind in ["mousePressed", "mouseReleased"] {
-            let params = json!({ "type": kind, "x": at[0], "y": at[1], "button": "left", "clickCount": 1 });
-            self.call("Input.dispatchMouseEvent", params);
+    /// Types a text into the focused element, key by key.
+    pub(crate) fn type_text(&mut self, text: &str) {
+        for ch in text.chars() {
+            self.press(&[&ch.to_string()]);
         }
+    }
+
+    /// Moves the focus to an element with the Tab key, starting at the control before it.
+    #[track_caller]
+    pub(crate) fn tab_to(&mut self, element: &str) {
+        self.value(&format!("(async () => before(await {element}))()"));
+        self.press(&["Tab"]);
+        self.holds(&format!("(async () => document.activeElement === await {element})()"));
+    }
+
+    /// Clicks the centre of an element. The expression may also give a promise of the element.
+    pub(crate) fn click(&mut self, element: &str) {
+        let at = self.middle(element);
+        for kind in ["mouseMoved", "mousePressed", "mouseReleased"] {
+            self.mouse(kind, at, kind == "mousePressed");
+        }
+    }
+
+    /// Presses the mouse button on an element, moves it sideways and releases it. `from` and `to` are fractions
+    /// of the element's width. If they are equal, this is a click at that position.
+    pub(crate) fn drag(&mut self, element: &str, from: f64, to: f64) {
+        let [x, y] = self.middle(element);
+        let width =
+            self.value(&format!("{element}.getBoundingClientRect().width")).as_f64().expect("a width");
+        let at = |fraction: f64| [x + (fraction - 0.5) * width, y];
+        self.mouse("mouseMoved", at(from), false);
+        self.mouse("mousePressed", at(from), true);
+        for fraction in [from.midpoint(to), to] {
+            self.mouse("mouseMoved", at(fraction), true);
+        }
+        self.mouse("mouseReleased", at(to), false);
+    }
+
+    /// Scrolls to an element, and returns its centre in the window.
+    fn middle(&mut self, element: &str) -> [f64; 2] {
+        let at = self.value(&format!("(async () => middle(await {element}))()"));
+        serde_json::from_value(at).expect("a point")
+    }
+
+    /// Sends one mouse event. `is_down` is the state of the left button after it.
+    fn mouse(&mut self, kind: &str, [x, y]: [f64; 2], is_down: bool) {
+        let button = if kind == "mouseMoved" && !is_down { "none" } else { "left" };
+        let params = json!({
+            "type": kind, "x": x, "y": y, "button": button, "buttons": u8::from(is_down), "clickCount": 1,
+        });
+        self.call("Input.dispatchMouseEvent", params);
     }
 
     /// Asserts that the page has logged no errors, and that nothing is too wide.
