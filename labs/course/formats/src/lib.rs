@@ -2,6 +2,7 @@
 //!
 //! Every lab's test depends on this crate, so the crate only uses dependencies that a lab builds anyway.
 
+pub mod cargo_folders;
 pub mod catalog;
 pub mod history;
 pub mod report;

@@ -45,7 +45,7 @@ struct Record {
 }
 
 /// The folder of the profile in which this program was built, such as `target/debug`.
-pub fn profile_folder(program: &Path) -> Option<&Path> {
+fn profile_folder(program: &Path) -> Option<&Path> {
     program.ancestors().find(|folder| folder.join("build").is_dir())
 }
 

@@ -10,7 +10,8 @@ use std::process::{Child, Command, Stdio};
 use std::sync::mpsc::{Sender, channel};
 
 use anyhow::{Context, Result};
-use formats::stale_build::{self, Build};
+use formats::cargo_folders::CargoFolders;
+use formats::stale_build::Build;
 use launch::Watchdog;
 use tiny_http::{Method, Request, Response};
 
@@ -118,10 +119,11 @@ pub(super) fn program(root: &Path, mine: &[u32]) -> Command {
 
 /// Makes cargo rebuild those of these labs in which a file was replaced by an older one.
 pub(super) fn touch_stale_labs(root: &Path, mine: &[u32]) -> Result<()> {
-    let program = std::env::current_exe()?;
-    let Some(profile) = stale_build::profile_folder(&program) else { return Ok(()) };
-    for build in mine.iter().flat_map(|&lab| Build::all(root, &profile.with_file_name("reader"), lab)) {
-        build.touch_if_stale().with_context(|| format!("cannot touch {}", build.library().display()))?;
+    let folders = CargoFolders::of(root).context("cargo does not name its folders")?;
+    for profile in folders.profile_folders("reader") {
+        for build in mine.iter().flat_map(|&lab| Build::all(root, &profile, lab)) {
+            build.touch_if_stale().with_context(|| format!("cannot touch {}", build.library().display()))?;
+        }
     }
     Ok(())
 }

@@ -18,9 +18,10 @@ use std::time::Duration;
 use std::{env, fs, iter, thread};
 
 use anyhow::{Context, Result};
+use formats::cargo_folders::CargoFolders;
 use processes::Process;
+use repository::evening_route;
 use repository::repo::Repo;
-use repository::{cargo, evening_route};
 use rustix::process::{Pid, Signal, getpid, kill_process_group, nice, test_kill_process_group};
 
 use super::prepare;
@@ -53,7 +54,8 @@ impl BuildAhead {
     /// Starts the builder, if the set-up is an ordinary one. Otherwise each command builds what it needs, as
     /// it does without `start`.
     pub(crate) fn start(repo: &Repo) -> Option<BuildAhead> {
-        let folders = cargo::cargo_folders(repo).filter(|folders| setup::is_ordinary(&repo.root, folders))?;
+        let folders =
+            CargoFolders::of(&repo.root).filter(|folders| setup::is_ordinary(&repo.root, folders))?;
         fs::create_dir_all(folders.tests())
             .and_then(|()| fs::write(folders.tests().join(MARKER), ""))
             .ok()?;
@@ -89,7 +91,8 @@ pub fn run(repo: &Repo) -> Result<()> {
     let root = repo.root.canonicalize()?;
     let (sender, closed) = mpsc::channel();
     send_at_end_of_input(sender);
-    let marker = cargo::cargo_folders(repo).context("cargo does not name its folders")?.tests().join(MARKER);
+    let marker =
+        CargoFolders::of(&repo.root).context("cargo does not name its folders")?.tests().join(MARKER);
     if !wait_for_quiet(&root, &closed) || !marker.exists() {
         return Ok(());
     }

@@ -2,9 +2,9 @@
 
 use std::process::Output;
 
-use crate::cargo::cargo_folders;
 use crate::repo::{self, Lab, Repo};
 use anyhow::{Context, Result};
+use formats::cargo_folders::CargoFolders;
 use formats::stale_build::Build;
 
 /// The exit code of a harness that has not scored anything.
@@ -42,5 +42,7 @@ fn touch_if_stale(builds: &[Build]) -> Result<bool> {
 
 /// The builds of a lab that `cargo test` uses.
 fn builds(repo: &Repo, lab: &Lab) -> Vec<Build> {
-    cargo_folders(repo).map_or_else(Vec::new, |folders| Build::all(&repo.root, &folders.tests(), lab.id))
+    let profiles =
+        CargoFolders::of(&repo.root).map_or_else(Vec::new, |folders| folders.profile_folders("debug"));
+    profiles.iter().flat_map(|profile| Build::all(&repo.root, profile, lab.id)).collect()
 }

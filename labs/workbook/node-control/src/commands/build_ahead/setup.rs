@@ -4,7 +4,7 @@ use std::env;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
-use repository::cargo::CargoFolders;
+use formats::cargo_folders::CargoFolders;
 use repository::repo;
 
 /// The keys in cargo's table `build` that replace or wrap the compiler.
