@@ -49,12 +49,13 @@ fn adapted(
             let (command, directory) = (command.clone(), directory.clone());
             let program =
                 peers::Program { command, directory, timeout, start_timeout: start_timeouts * timeout };
-            let peers::Failure { detail, mut messages, output, may_have_buffered } = program.judge(play)?;
+            let Some(failure) = program.judge(play)? else { return Ok(None) };
+            let peers::Failure { detail, mut messages, output, may_have_buffered } = failure;
             if may_buffer && may_have_buffered {
                 messages.push(BUFFERING_ADVICE.into());
             }
             let routine = routine(exercise, &format!("{} {detail}", stage.rule));
-            Some(Failure { detail, messages, routine, output })
+            Ok(Some(Failure { detail, messages, routine, output }))
         })
     };
     let edge_case = |&peers::EdgeCase { rule, play }| EdgeCase { rule, play: adapt(play, 1) };

@@ -13,7 +13,7 @@ const MAX_FILES: usize = 32;
 fn judge(command: &[&str], play: fn(&Run) -> Result) {
     let (command, timeout) = (command.iter().map(ToString::to_string).collect(), Duration::from_secs(60));
     let program = Program { command, directory: ".".into(), timeout, start_timeout: timeout };
-    let failure = program.judge(play);
+    let failure = program.judge(play).unwrap();
     assert!(failure.is_none(), "{failure:#?}");
 }
 

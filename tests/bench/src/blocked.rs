@@ -41,7 +41,7 @@ const CASES: [(&str, Wake); 8] = [
 ];
 
 pub(crate) fn run(options: &Options) -> Result<String> {
-    system::allow_open_files(options.clients as u64 + 100);
+    supervisor::open_files::raise_limit_to(options.clients as u64 + 100);
     let mut rows = Vec::new();
     for (block, wake) in CASES {
         let found = in_turn(options.rounds, KINDS, |kind| {

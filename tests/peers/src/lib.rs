@@ -20,12 +20,14 @@ mod run;
 pub mod sentinel;
 mod unfinished;
 
+use std::io;
 use std::path::PathBuf;
 use std::time::Duration;
 
 pub use net::{Conn, Listener};
 pub use process::Process;
 pub use run::{Part, Run};
+use supervisor::open_files;
 
 /// The error says what the program has done wrong, as whole sentences. It identifies a known mistake, so it
 /// contains nothing that varies between runs, such as a port or a time.
@@ -79,11 +81,14 @@ pub struct Failure {
 }
 
 impl Program {
-    /// Plays a stage or an edge case. No process or socket of it is left afterwards.
-    pub fn judge(&self, play: impl FnOnce(&Run) -> Result) -> Option<Failure> {
-        match Run::new(self) {
+    /// Plays a stage or an edge case. No process or socket of it is left afterwards. An error means that the
+    /// test itself has run out of files, so the run says nothing about the program.
+    pub fn judge(&self, play: impl FnOnce(&Run) -> Result) -> io::Result<Option<Failure>> {
+        open_files::raise_limit();
+        let failure = match Run::new(self) {
             Ok(run) => run.finish(play(&run)),
             Err(detail) => Some(Failure { detail, ..Failure::default() }),
-        }
+        };
+        open_files::check().map(|()| failure)
     }
 }

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use kit::Frame;
 use socket2::SockRef;
+use supervisor::open_files::{self, watch};
 
 use crate::clock::running_time;
 use crate::run::POLL;
@@ -55,14 +56,16 @@ impl Run {
         port: u16,
         serve: impl Fn(&Conn) + Send + Sync + 'static,
     ) -> Result<Listener> {
-        let listener = self
-            .wait_for("The test cannot open a port.", || Ok(TcpListener::bind(("127.0.0.1", port)).ok()))?;
+        let listener = self.wait_for("The test cannot open a port.", || {
+            Ok(watch(TcpListener::bind(("127.0.0.1", port))).ok())
+        })?;
         let is_stopped = Arc::new(AtomicBool::new(false));
         let (run, peer, serve, stop) =
             (self.clone(), peer.to_owned(), Arc::new(serve), Arc::clone(&is_stopped));
         let thread = thread::spawn(move || {
             let mut conns: Vec<Weak<Socket>> = Vec::new();
-            for stream in listener.incoming().take_while(|_| !stop.load(Ordering::SeqCst)).flatten() {
+            let is_open = || !stop.load(Ordering::SeqCst) && open_files::check().is_ok();
+            for stream in listener.incoming().map(watch).take_while(|_| is_open()).flatten() {
                 let has_room = || {
                     conns.retain(|conn| conn.upgrade().is_some_and(|socket| !Conn(socket).is_closed()));
                     Ok(conns.len() < MAX_CONNECTIONS)
@@ -91,7 +94,7 @@ impl Run {
     /// Connects to the program as `peer`, as soon as the program listens.
     pub fn connect(&self, peer: &str, port: u16) -> Result<Conn> {
         let otherwise = "Your program does not accept connections on 127.0.0.1 at the port given by --port.";
-        let stream = self.wait_for(otherwise, || Ok(TcpStream::connect(("127.0.0.1", port)).ok()))?;
+        let stream = self.wait_for(otherwise, || Ok(try_connect(port)))?;
         Ok(Conn::new(self, peer, stream))
     }
 }
@@ -99,10 +102,16 @@ impl Run {
 impl Drop for Listener {
     fn drop(&mut self) {
         self.is_stopped.store(true, Ordering::SeqCst);
-        // A connection ends the thread's wait in `accept`.
-        let _ = TcpStream::connect(("127.0.0.1", self.port));
-        self.thread.take().map(JoinHandle::join);
+        // Only a connection ends the thread's wait in `accept`. Without one, joining could hang.
+        if try_connect(self.port).is_some() {
+            self.thread.take().map(JoinHandle::join);
+        }
     }
+}
+
+/// A connection to this local port, if something accepts it.
+pub(crate) fn try_connect(port: u16) -> Option<TcpStream> {
+    watch(TcpStream::connect(("127.0.0.1", port))).ok()
 }
 
 impl Conn {

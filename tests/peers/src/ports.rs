@@ -5,6 +5,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use socket2::{Domain, Socket, Type};
 use supervisor::Ports;
+use supervisor::open_files::watch;
 
 /// Hold this while starting a process. Until `exec`, a child shares the sockets that probe the ports.
 pub(crate) fn lock() -> MutexGuard<'static, ()> {
@@ -18,6 +19,6 @@ pub(crate) fn take(ports: &mut Ports) -> Option<u16> {
     let _probing = lock();
     ports.take(|port| {
         let address = SocketAddr::from((Ipv4Addr::LOCALHOST, port)).into();
-        Socket::new(Domain::IPV4, Type::STREAM, None).is_ok_and(|socket| socket.bind(&address).is_ok())
+        watch(Socket::new(Domain::IPV4, Type::STREAM, None)).is_ok_and(|socket| socket.bind(&address).is_ok())
     })
 }

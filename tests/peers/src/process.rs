@@ -8,6 +8,8 @@ use std::sync::mpsc::{self, Receiver, RecvTimeoutError, Sender};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
+use supervisor::open_files::watch;
+
 use crate::run::POLL;
 use crate::{Program, Result, Run, ports};
 
@@ -53,7 +55,7 @@ impl Run {
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
         let spawned = {
             let _ports = ports::lock();
-            supervisor::Process::spawn(command)
+            watch(supervisor::Process::spawn(command))
         };
         let mut group = spawned.map_err(|error| {
             cannot_start(

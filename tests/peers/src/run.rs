@@ -6,6 +6,7 @@ use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::Duration;
 
+use supervisor::open_files;
 use tempfile::TempDir;
 
 use crate::clock::running_time;
@@ -211,6 +212,7 @@ impl Run {
 
     /// Returns an error if the run has failed or ended.
     pub fn check(&self) -> Result {
+        open_files::check().map_err(|error| error.to_string())?;
         self.0.parent.as_ref().map_or(Ok(()), Run::check)?;
         let state = self.state();
         state.error.clone().or_else(|| state.is_over.then(String::new)).map_or(Ok(()), Err)

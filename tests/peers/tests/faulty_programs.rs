@@ -14,7 +14,7 @@ const SHORT: Duration = Duration::from_millis(100);
 const LONG: Duration = Duration::from_secs(60);
 
 fn judge(command: &[&str], timeout: Duration, play: fn(&Run) -> Result) -> Option<Failure> {
-    program(command, timeout).judge(play)
+    program(command, timeout).judge(play).unwrap()
 }
 
 fn program(command: &[&str], timeout: Duration) -> Program {
@@ -43,7 +43,7 @@ fn a_first_build_may_take_longer_than_the_timeout() {
         process.read_line("no first line")?;
         process.read_line("no second line").map(drop)
     };
-    assert_eq!(program.judge(play).unwrap().detail, "no second line");
+    assert_eq!(program.judge(play).unwrap().unwrap().detail, "no second line");
 }
 
 #[test]
@@ -141,7 +141,7 @@ fn a_program_that_cannot_be_started_is_told_the_cause() {
 
     let detail = |name: &str| {
         let program = Program { directory: folder.path().into(), ..program(&[name], LONG) };
-        program.judge(connect).unwrap().detail
+        program.judge(connect).unwrap().unwrap().detail
     };
     let path = |name: &str| folder.path().join(name).display().to_string();
     for (name, cause) in [
@@ -192,7 +192,7 @@ fn an_unfinished_command_is_shown_instead_of_the_timeout() {
         ("*1\n$4\nPING\n", r"Each line must end with \r\n, not with \n alone."),
     ] {
         let play = |run: &Run| send_to_peer(run, &[bytes]).and_then(|_| run.wait_until("no PSYNC", || false));
-        let failure = program(&[], SHORT).judge(play).unwrap();
+        let failure = program(&[], SHORT).judge(play).unwrap().unwrap();
         assert_eq!(failure.detail, format!("Your program's RESP message to `master` is unfinished. {cause}"));
         assert_eq!(failure.messages, [format!("you → master: (unfinished) {}", bytes.escape_default())]);
     }
@@ -202,7 +202,7 @@ fn an_unfinished_command_is_shown_instead_of_the_timeout() {
 fn another_failure_mentions_a_message_only_if_it_has_stayed_unfinished() {
     let detail = |pieces| {
         let play = |run: &Run| send_to_peer(run, pieces).and(Err("Wrong.".into()));
-        program(&[], LONG).judge(play).unwrap().detail
+        program(&[], LONG).judge(play).unwrap().unwrap().detail
     };
     assert!(detail(&["*1\r\n"]).starts_with("Wrong. Your program's RESP message"));
     assert_eq!(detail(&["*1\r\n", "$4\r\nPING\r\n\n"]), "Wrong.");

@@ -32,6 +32,8 @@ pub(crate) enum Error {
     Spawn(String, io::Error),
     /// The child process for this exercise timed out before its first run.
     Overloaded(String),
+    /// The test of this exercise lacks a resource, such as open files.
+    Machine(String, io::Error),
     /// The child process for this exercise exited before its first run, with this output.
     EarlyExit(String, Vec<String>),
     /// The child process reported an error with this message.
@@ -77,6 +79,9 @@ impl fmt::Display for Error {
                 "{id} was not judged, because its test did not start in time. Your stored score is unchanged. \
                  Try again when this machine is less busy, or allow more time with SCORE_TIMEOUT_MS"
             ),
+            Error::Machine(id, error) => {
+                write!(f, "{id} was not judged, and your stored score is unchanged. {error}")
+            }
             Error::EarlyExit(id, lines) => {
                 write!(f, "the process for {id} ended before its first run. It printed: {}", lines.join("\n"))
             }

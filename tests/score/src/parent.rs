@@ -31,7 +31,7 @@ pub(crate) struct Options {
 }
 
 /// Scores these exercises in parallel, and returns their outcomes in the same order. An ID that is not in the
-/// suite refers to the design task. Fails if one does not start in time, so that no score is stored.
+/// suite refers to the design task. Fails if the machine cannot run one, so that no score is stored.
 pub(crate) fn score_all(lab: &Lab, ids: &[String], options: &Options) -> Result<Vec<Outcome>, Error> {
     let next = AtomicUsize::new(0);
     let results: Vec<_> = ids.iter().map(|_| OnceLock::new()).collect();
@@ -48,7 +48,7 @@ pub(crate) fn score_all(lab: &Lab, ids: &[String], options: &Options) -> Result<
     });
     let failed = |happened, details| Ok(Outcome::Failed(Box::new(Verdict::workbook(happened, details))));
     let outcomes = results.into_iter().map(|result| match result.into_inner() {
-        Some(result @ (Ok(_) | Err(Error::Overloaded(_)))) => result,
+        Some(result @ (Ok(_) | Err(Error::Overloaded(_) | Error::Machine(..)))) => result,
         Some(Err(error)) => failed("The scoring did not work:", vec![error.to_string()]),
         None => failed("This exercise was not scored.", Vec::new()),
     });
@@ -58,7 +58,7 @@ pub(crate) fn score_all(lab: &Lab, ids: &[String], options: &Options) -> Result<
 fn score(lab: &Lab, id: &str, options: &Options) -> Result<Outcome, Error> {
     let check = lab.subject.iter().find(|check| check.id == id);
     if let Some(program) = check.and_then(|check| check.program.as_ref()) {
-        return Ok(program::judge(lab, id, program, options));
+        return program::judge(lab, id, program, options);
     }
     if let Some(verdict) = check.and_then(|_| sleep::verdict(lab, id)) {
         return Ok(Outcome::Failed(Box::new(verdict)));

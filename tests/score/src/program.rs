@@ -13,6 +13,7 @@ use std::time::Duration;
 
 use crate::captured_output::CapturedOutput;
 use crate::compare::{Gutter, Timeline};
+use crate::error::Error;
 use crate::parent::Options;
 use crate::verdict::{FailedStage, Outcome, Verdict};
 use crate::{Lab, fingerprint, panic, runs, settings, source};
@@ -24,7 +25,8 @@ const OUTPUT_LINES: usize = 4;
 /// How many edge cases are played at once. They mostly wait, but a program may need much CPU time to start.
 const EDGE_CASE_THREADS: usize = 4;
 
-type Play = Box<dyn Fn(Duration) -> Option<Failure> + Send + Sync>;
+/// An error means that the machine has failed the test, so there is no verdict.
+type Play = Box<dyn Fn(Duration) -> io::Result<Option<Failure>> + Send + Sync>;
 
 /// A program to judge.
 pub struct Program {
@@ -67,8 +69,8 @@ pub struct Failure {
 }
 
 /// Plays the stages up to the first that fails, and if none does, all edge cases.
-pub(crate) fn judge(lab: &Lab, id: &str, program: &Program, options: &Options) -> Outcome {
-    let failed = |verdict| Outcome::Failed(Box::new(verdict));
+pub(crate) fn judge(lab: &Lab, id: &str, program: &Program, options: &Options) -> Result<Outcome, Error> {
+    let failed = |verdict| Ok(Outcome::Failed(Box::new(verdict)));
     let refuse = |rule: &str, happened: &str| {
         failed(Verdict { rule: rule.into(), happened: happened.into(), ..Verdict::default() })
     };
@@ -84,13 +86,20 @@ pub(crate) fn judge(lab: &Lab, id: &str, program: &Program, options: &Options) -
         && lab.is_learners()
         && source::is_starter(exercise, starter)
     {
-        return Outcome::NotStarted { reached: id.into(), missing: None };
+        return Ok(Outcome::NotStarted { reached: id.into(), missing: None });
     }
     let file = catalog.exercise(id).map_or("", |exercise| &exercise.file);
     let report = |index: usize, rule: &str, fault: Fault, edge_cases_left| {
         let stage = &stages[index];
-        let Fault::Program(failure) = fault else {
-            return failed(Verdict::workbook(format!("The stage \"{}\" panicked.", stage.name), Vec::new()));
+        let failure = match fault {
+            Fault::Program(failure) => failure,
+            Fault::Machine(error) => return Err(Error::Machine(id.into(), error)),
+            Fault::Workbook => {
+                return failed(Verdict::workbook(
+                    format!("The stage \"{}\" panicked.", stage.name),
+                    Vec::new(),
+                ));
+            }
         };
         if options.echo {
             let _ = writeln!(io::stdout(), "---- {id}, {} ----\n{}", stage.name, failure.output.join("\n"));
@@ -120,24 +129,28 @@ pub(crate) fn judge(lab: &Lab, id: &str, program: &Program, options: &Options) -
             return report(index, stage.rule, fault, 0);
         }
     }
-    let left = failing_edge_cases(stages);
+    let mut left = failing_edge_cases(stages);
+    // If one edge case is inconclusive, so is the count of those that are left.
+    left.sort_by_key(|(_, _, fault)| !matches!(fault, Fault::Machine(_)));
     let count = left.len();
     match left.into_iter().next() {
         Some((index, case, fault)) => report(index, case.rule, fault, count),
-        None => Outcome::Passed { timeline: Timeline::new() },
+        None => Ok(Outcome::Passed { timeline: Timeline::new() }),
     }
 }
 
 /// What has kept a stage or an edge case from passing.
 enum Fault {
     Program(Failure),
+    Machine(io::Error),
     /// The test itself has panicked.
     Workbook,
 }
 
 fn find_fault(play: &Play) -> Option<Fault> {
     match catch_unwind(AssertUnwindSafe(|| play(settings::timeout()))) {
-        Ok(failure) => failure.map(Fault::Program),
+        Ok(Ok(failure)) => failure.map(Fault::Program),
+        Ok(Err(error)) => Some(Fault::Machine(error)),
         Err(_) => Some(Fault::Workbook),
     }
 }

@@ -12,7 +12,7 @@ const CATALOG: &str = r#"{"exercises": [
     {"id": "9.2", "title": "A", "core": true, "file": "b.rs"}]}"#;
 
 /// What the two programs do, the arguments, whether the lab passes, and texts on the screen.
-const CASES: [(&str, &[&str], bool, &[&str]); 10] = [
+const CASES: [(&str, &[&str], bool, &[&str]); 11] = [
     ("untouched untouched", &[], false, &["every lab starts red"]),
     ("passes untouched", &[], true, &["1 passed; 0 failed; 1 ignored", "drill 9"]),
     ("untouched passes", &["9.1"], false, &["Start     9.1"]),
@@ -36,6 +36,7 @@ const CASES: [(&str, &[&str], bool, &[&str]); 10] = [
     ),
     ("passes fragile", &[], false, &["2 edge cases are left", "1 passed; 1 failed"]),
     ("panics-late passes", &["9.1"], false, &["a fault of the workbook"]),
+    ("lacks-files passes", &[], false, &["error: 9.1 was not judged", "No files."]),
     ("misconfigured passes", &[], false, &["a typo"]),
     ("panics passes", &["9.1"], false, &["a fault of the workbook"]),
 ];
@@ -46,18 +47,21 @@ fn program(behaviour: &'static str) -> Program {
         let mut messages = vec!["# down".to_string()];
         messages.extend((0..50).map(|number| number.to_string()).chain(vec!["PING".into(); 99]));
         messages.extend((0..50).map(|number| format!("hello {number}")));
-        (behaviour == "fails").then(|| Failure {
+        if behaviour == "lacks-files" {
+            return Err(std::io::Error::other("No files."));
+        }
+        Ok((behaviour == "fails").then(|| Failure {
             detail: "No vote.".into(),
             messages,
             routine: vec!["hello"],
             output: Vec::new(),
-        })
+        }))
     };
     let edge_case = |rule, is_hard: bool| {
         let play = move |_| {
             assert_ne!(behaviour, "panics-late");
             let (detail, messages, routine, output) = Default::default();
-            (is_hard && behaviour != "passes").then_some(Failure { detail, messages, routine, output })
+            Ok((is_hard && behaviour != "passes").then_some(Failure { detail, messages, routine, output }))
         };
         EdgeCase { rule, play: Box::new(play) }
     };
@@ -65,7 +69,7 @@ fn program(behaviour: &'static str) -> Program {
         Stage {
             name: "ping",
             rule: "It pings.",
-            play: Box::new(|_| None),
+            play: Box::new(|_| Ok(None)),
             edge_cases: vec![edge_case("Any case.", false), edge_case("Any bytes.", true)],
         },
         Stage {
@@ -106,7 +110,8 @@ fn main() -> ExitCode {
                 .env("INSTA_WORKSPACE_ROOT", root.path())
                 .env("COLUMNS", "80");
             let output = lab.args(arguments).args(["--color", "never"]).output()?;
-            let screen = String::from_utf8(output.stdout)?;
+            let screen =
+                String::from_utf8(if output.stdout.is_empty() { output.stderr } else { output.stdout })?;
             assert_eq!(output.status.success(), passes, "{screen}");
             assert!(texts.iter().all(|text| screen.contains(text)), "{screen}");
             assert!(arguments.is_empty() || screen.trim().lines().count() <= 24, "{screen}");

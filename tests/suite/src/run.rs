@@ -45,6 +45,7 @@ struct Args {
 }
 
 pub(crate) fn main() -> ExitCode {
+    supervisor::open_files::raise_limit();
     match run_all(&Args::parse()) {
         Ok(true) => ExitCode::SUCCESS,
         Ok(false) => ExitCode::FAILURE,

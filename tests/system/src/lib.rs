@@ -51,7 +51,7 @@ pub use cluster::Cluster;
 pub use fake_peer::FakePeer;
 pub use fake_replica::{fake_replica, snapshot_of};
 pub use link_proxy::LinkProxy;
-pub use process::{allow_open_files, free_port};
+pub use process::free_port;
 pub use programs::{ha_cli, newer_or_skip, redis_tool, redis_tool_or_skip, skipped};
 pub use proxy::{Proxy, ProxyKind};
 pub use sentinel::{Refusal, Sentinel, WATCHED, watching};

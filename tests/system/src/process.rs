@@ -72,24 +72,10 @@ impl Drop for Process {
 }
 
 fn spawn(mut command: Command, dir: &TempDir) -> supervisor::Process {
-    // Concurrent tests share one limit, which starts at 256 on macOS.
-    allow_open_files(4096);
+    supervisor::open_files::raise_limit();
     let log = File::options().create(true).append(true).open(dir.path().join("log")).expect("a log file");
     // Windows has no watchdog. The pipe closes when the test ends in any way, and our programs then exit.
     command.env("HA_EXIT_WITH_PARENT", "1").stdin(Stdio::piped());
     command.stdout(log.try_clone().expect("a second handle")).stderr(log);
     supervisor::Process::spawn(command).expect("the program runs")
-}
-
-/// Raises the soft limit on open files to `count`, or as far as the hard limit allows.
-pub fn allow_open_files(#[cfg_attr(not(unix), expect(unused_variables, reason = "no limit"))] count: u64) {
-    #[cfg(unix)]
-    {
-        use rustix::process::{Resource, getrlimit, setrlimit};
-
-        let mut limit = getrlimit(Resource::Nofile);
-        let wanted = limit.maximum.unwrap_or(u64::MAX).min(count);
-        limit.current = limit.current.map(|current| current.max(wanted));
-        setrlimit(Resource::Nofile, limit).expect("a soft limit may rise up to the hard one");
-    }
 }

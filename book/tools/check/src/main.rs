@@ -69,6 +69,7 @@ enum Task {
 }
 
 fn main() -> ExitCode {
+    supervisor::open_files::raise_limit();
     run(Cli::parse().command).unwrap_or_else(|error| {
         eprintln!("error: {error:#}");
         ExitCode::FAILURE

@@ -4,6 +4,7 @@
 //! a [`Process`] behind, even if it is killed.
 
 mod deadline;
+pub mod open_files;
 mod ports;
 mod process;
 mod start_failure;

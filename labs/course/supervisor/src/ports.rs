@@ -11,6 +11,8 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use socket2::{Domain, Socket, Type};
 
+use crate::open_files::watch;
+
 /// By default, a node's cluster bus port is this far above its client port.
 pub const BUS_OFFSET: u16 = 10_000;
 
@@ -93,7 +95,8 @@ impl Ports {
         let blocks = ports.step_by(BLOCK.into());
         let bus_blocks = blocks.clone().filter(|_| self.has_bus).map(|block| block + BUS_OFFSET);
         let lock = |block: u16| {
-            (!OF_THE_READER.contains(&block)).then(|| UdpSocket::bind((Ipv4Addr::LOCALHOST, block)).ok())?
+            let bind = || watch(UdpSocket::bind((Ipv4Addr::LOCALHOST, block))).ok();
+            (!OF_THE_READER.contains(&block)).then(bind)?
         };
         blocks.chain(bus_blocks).map(lock).collect()
     }
@@ -111,7 +114,7 @@ pub fn is_free(port: u16) -> bool {
 /// Binds the port, but does not listen. If another thread starts a process meanwhile, that process holds a
 /// copy of the socket until its `exec`. A copy of a listener would keep our server from binding the port.
 fn probe(port: u16) -> io::Result<Socket> {
-    let socket = Socket::new(Domain::IPV4, Type::STREAM, None)?;
+    let socket = watch(Socket::new(Domain::IPV4, Type::STREAM, None))?;
     // On Windows, this option would allow binding a port that is in use.
     socket.set_reuse_address(cfg!(unix))?;
     socket.bind(&SocketAddr::from((Ipv4Addr::LOCALHOST, port)).into())?;

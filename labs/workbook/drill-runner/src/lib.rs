@@ -70,6 +70,7 @@ fn subject(text: &str) -> Result<Subject> {
 
 /// Runs a drill, and prints its report. Returns true only if the nodes recovered and kept their promises.
 pub fn run(repo: &Repo, options: &Options) -> Result<bool> {
+    supervisor::open_files::raise_limit();
     heartbeat::during(|| run_subject(repo, options))
 }
 

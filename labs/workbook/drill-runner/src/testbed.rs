@@ -25,6 +25,7 @@ use node_control::topology::{Node, Plan};
 use node_control::{partition, ports};
 use regions::copy::CHOSEN;
 use repository::repo::Repo;
+use supervisor::open_files;
 
 use self::node_failure::NodeFailure;
 pub(crate) use self::problem::Problem;
@@ -216,6 +217,8 @@ impl<'a> Testbed<'a> {
         if is_interrupted() {
             return Err(Problem::Interrupted);
         }
+        // A drill that cannot open connections would take its nodes for dead.
+        open_files::check_spare().map_err(|error| Problem::Operation(error.to_string()))?;
         if let Some(failure) = self.watchdog.failure() {
             return Err(Problem::NodeFailed(failure));
         }
@@ -230,7 +233,7 @@ impl<'a> Testbed<'a> {
     /// The process that has hung or panicked, once each node has had its time to answer. That takes the place
     /// of any other result, because it causes timeouts and exits.
     pub(crate) fn diagnose(&self) -> Option<NodeFailure> {
-        self.watchdog.diagnose()
+        open_files::check().ok().and_then(|()| self.watchdog.diagnose())
     }
 
     /// Stops the nodes, and deletes their data.

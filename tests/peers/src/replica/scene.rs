@@ -1,6 +1,5 @@
 //! The program with its master and one client, and the steps that the stages share.
 
-use std::net::TcpStream;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use kit::Frame;
@@ -8,6 +7,7 @@ use kit::Frame;
 use super::history::History;
 use super::master::{self, Master};
 use super::plan::{Fault, Plan};
+use crate::net::try_connect;
 use crate::{Conn, Listener, Process, Result, Run};
 
 pub(super) struct Scene {
@@ -66,8 +66,7 @@ impl Scene {
     /// Whether the program accepts clients before it has reached the master, which shows that it has started.
     pub(super) fn starts_listening(&self) -> Result<bool> {
         let port = self.master().replica.port;
-        let is_listening =
-            self.run.happens_within(300, || Ok(TcpStream::connect(("127.0.0.1", port)).is_ok()))?;
+        let is_listening = self.run.happens_within(300, || Ok(try_connect(port).is_some()))?;
         if is_listening {
             self.run.record_start();
         }

@@ -77,7 +77,7 @@ pub(super) fn require(holds: bool, otherwise: &str) -> Result {
 impl Audit {
     /// The state file's contents, or `None` if there is no such file.
     pub(super) fn read_state(&self) -> Option<Vec<u8>> {
-        fs::read(&self.state_file).ok()
+        supervisor::open_files::watch(fs::read(&self.state_file)).ok()
     }
 
     pub(super) fn record_vote(&mut self, voter: Name, epoch: i64) {

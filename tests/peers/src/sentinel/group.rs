@@ -174,7 +174,7 @@ impl<'a> Group<'a> {
             None => fs::remove_file(path),
             // The program was rewriting the file in place.
             Some(bytes) if bytes.is_empty() => Ok(()),
-            Some(bytes) => fs::write(path, bytes),
+            Some(bytes) => supervisor::open_files::watch(fs::write(path, bytes)),
         };
         self.restart()
     }

@@ -61,7 +61,7 @@ mod tests {
     fn verdict(scenes: &[fn(&Scene) -> Result]) -> Option<String> {
         let timeout = Duration::from_secs(60);
         let program = Program { command: Vec::new(), directory: ".".into(), timeout, start_timeout: timeout };
-        program.judge(|run| play_all(run, scenes)).map(|failure| failure.detail)
+        program.judge(|run| play_all(run, scenes)).unwrap().map(|failure| failure.detail)
     }
 
     fn fails_once(scene: &Scene) -> Result {

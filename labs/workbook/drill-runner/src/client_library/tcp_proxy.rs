@@ -14,6 +14,7 @@ use anyhow::{Context, Result};
 use core_types::Frame;
 use node_control::client;
 use socket2::SockRef;
+use supervisor::open_files;
 
 /// The length of the accept queue, as in `TcpListener::bind`.
 const BACKLOG: i32 = 128;
@@ -67,7 +68,8 @@ impl TcpProxy {
         self.state.is_closed.store(false, SeqCst);
         let shared = Arc::clone(&self.state);
         self.acceptor = Some(thread::spawn(move || {
-            for client in listener.incoming().take_while(|_| !shared.is_closed.load(SeqCst)).flatten() {
+            let is_open = || !shared.is_closed.load(SeqCst) && open_files::check().is_ok();
+            for client in listener.incoming().map(open_files::watch).take_while(|_| is_open()).flatten() {
                 let (state, master_port) = (Arc::clone(&shared), shared.master_port.load(SeqCst));
                 thread::spawn(move || state.forward(&client, master_port));
             }
@@ -136,7 +138,7 @@ impl Drop for TcpProxy {
 
 impl State {
     fn forward(&self, client: &TcpStream, master_port: u16) -> io::Result<()> {
-        let master = &TcpStream::connect((Ipv4Addr::LOCALHOST, master_port))?;
+        let master = &open_files::watch(TcpStream::connect((Ipv4Addr::LOCALHOST, master_port)))?;
         // Replicas and sentinels connect through the relay too, but never send the key.
         let has_sent_key = AtomicBool::new(false);
         let inspect_request = |bytes: &[u8]| {

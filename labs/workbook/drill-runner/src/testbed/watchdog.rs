@@ -257,7 +257,8 @@ impl Process {
 }
 
 fn open_probe(port: u16) -> Option<TcpStream> {
-    let socket = TcpStream::connect_timeout(&(Ipv4Addr::LOCALHOST, port).into(), CONNECT_TIMEOUT).ok()?;
+    let address = (Ipv4Addr::LOCALHOST, port).into();
+    let socket = supervisor::open_files::watch(TcpStream::connect_timeout(&address, CONNECT_TIMEOUT)).ok()?;
     socket.set_nonblocking(true).and_then(|()| socket.shutdown(Shutdown::Write)).ok()?;
     Some(socket)
 }
