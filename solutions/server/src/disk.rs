@@ -373,9 +373,18 @@ fn commit(open: &Open, to: Option<&str>) -> io::Result<()> {
     #[cfg(unix)]
     {
         let folder = Path::new(to).parent().filter(|folder| !folder.as_os_str().is_empty());
-        File::open(folder.unwrap_or(Path::new(".")))?.sync_all()?;
+        sync_folder(&File::open(folder.unwrap_or(Path::new(".")))?)?;
     }
     Ok(())
+}
+
+/// Succeeds also where a folder cannot be synced, as `fsyncFileDir` does in Redis's `util.c`.
+#[cfg(unix)]
+fn sync_folder(folder: &File) -> io::Result<()> {
+    match folder.sync_all() {
+        Err(error) if matches!(error.raw_os_error(), Some(libc::EINVAL | libc::EBADF)) => Ok(()),
+        result => result,
+    }
 }
 
 /// Renames a file, retrying for up to a second. Windows refuses a rename while another program, such as a
@@ -393,4 +402,16 @@ fn rename(from: &str, to: &str) -> io::Result<()> {
         }
     }
     fs::rename(from, to)
+}
+
+#[cfg(all(test, target_os = "linux"))]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_folder_that_cannot_be_synced_does_not_fail_a_save() {
+        let folder = File::open("/proc").unwrap();
+        assert_eq!(folder.sync_all().unwrap_err().raw_os_error(), Some(libc::EINVAL));
+        sync_folder(&folder).unwrap();
+    }
 }

@@ -27,6 +27,7 @@
 //!   exercise, it ends with one line that names the exercise; see [`unwritten`].
 //! - A server that cannot start also prints the reason on standard error, if its log goes elsewhere. Redis
 //!   only logs it.
+//! - `INFO` shows 0 as the CPU time of the main thread outside of Linux, and as all CPU times on Windows.
 //! - With `HA_EXIT_WITH_PARENT=1`, the process exits at the end of standard input. A program that starts
 //!   nodes holds the other end of that pipe, so it leaves no node behind if it is killed.
 

@@ -4,6 +4,7 @@ use std::alloc::{GlobalAlloc, Layout};
 use std::cell::Cell;
 #[cfg(not(unix))]
 use std::path::Path;
+use std::sync::LazyLock;
 use std::sync::atomic::{AtomicI64, Ordering};
 use std::time::Instant;
 
@@ -115,24 +116,21 @@ impl Meters for ProcessMeters {
     }
 
     fn resident_memory(&self) -> u64 {
-        // The second field counts resident pages. All supported Linux targets have 4 KiB pages.
-        const PAGE: u64 = 4096;
-        let text = std::fs::read_to_string("/proc/self/statm").unwrap_or_default();
-        text.split(' ').nth(1).and_then(|pages| pages.parse().ok()).map_or(0, |pages: u64| pages * PAGE)
+        let pid = std::process::id();
+        processes::resident_memory(&[pid]).get(&pid).copied().unwrap_or(0)
     }
 
     fn cpu(&self) -> (u64, u64) {
-        cpu_in("/proc/self/stat")
+        processes::cpu_time()
     }
 
     fn cpu_of_thread(&self) -> (u64, u64) {
-        cpu_in("/proc/thread-self/stat")
+        processes::cpu_time_of_thread()
     }
 
     fn total_memory(&self) -> u64 {
-        let text = std::fs::read_to_string("/proc/meminfo").unwrap_or_default();
-        let line = text.lines().find_map(|line| line.strip_prefix("MemTotal:")).unwrap_or_default();
-        line.trim().trim_end_matches(" kB").parse().map_or(0, |kilobytes: u64| kilobytes * 1024)
+        static TOTAL: LazyLock<u64> = LazyLock::new(processes::total_memory);
+        *TOTAL
     }
 
     fn system(&self) -> String {
@@ -145,14 +143,4 @@ impl Meters for ProcessMeters {
     fn executable(&self) -> String {
         std::env::current_exe().map(|path| path.to_string_lossy().into_owned()).unwrap_or_default()
     }
-}
-
-/// System and user CPU time in microseconds, from the `stat` file of a process or thread.
-fn cpu_in(path: &str) -> (u64, u64) {
-    // A clock tick is always 10 ms. Count fields from after the `(name)`, which may contain any character.
-    const TICK: u64 = 10_000;
-    let text = std::fs::read_to_string(path).unwrap_or_default();
-    let fields = text.rsplit_once(") ").map_or("", |(_, fields)| fields);
-    let ticks = |at: usize| fields.split(' ').nth(at).and_then(|ticks| ticks.parse::<u64>().ok());
-    (ticks(12).unwrap_or(0) * TICK, ticks(11).unwrap_or(0) * TICK)
 }

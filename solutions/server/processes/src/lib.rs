@@ -4,6 +4,7 @@
 //! The crates `sysinfo` and `listeners` ask the system, so the code that our tests run on Linux also runs on
 //! macOS. Neither knows a process's open files, so `standard_output` runs `lsof` on macOS.
 
+mod cpu;
 mod memory;
 #[cfg(unix)]
 mod open_files;
@@ -13,7 +14,8 @@ mod ports;
 mod process;
 mod snapshot;
 
-pub use memory::resident_memory;
+pub use cpu::{cpu_time, cpu_time_of_thread};
+pub use memory::{resident_memory, total_memory};
 #[cfg(unix)]
 pub use open_files::{as_seen_by, standard_output, working_directory};
 #[cfg(unix)]

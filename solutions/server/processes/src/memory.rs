@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use sysinfo::ProcessRefreshKind;
+use sysinfo::{MemoryRefreshKind, ProcessRefreshKind, System};
 
 use crate::snapshot::snapshot;
 
@@ -11,6 +11,13 @@ use crate::snapshot::snapshot;
 pub fn resident_memory(pids: &[u32]) -> BTreeMap<u32, u64> {
     let system = snapshot(Some(pids), ProcessRefreshKind::nothing().with_memory());
     system.processes().iter().map(|(pid, process)| (pid.as_u32(), process.memory())).collect()
+}
+
+/// The machine's physical memory in bytes.
+pub fn total_memory() -> u64 {
+    let mut system = System::new();
+    system.refresh_memory_specifics(MemoryRefreshKind::nothing().with_ram());
+    system.total_memory()
 }
 
 #[cfg(test)]
@@ -35,5 +42,6 @@ mod tests {
         let memory = resident_memory(&[own, exited]);
         assert_eq!(Vec::from_iter(memory.keys()), [&own]);
         assert!((ALLOCATED..8 * ALLOCATED).contains(&(memory[&own] as usize)), "{memory:?}");
+        assert!(total_memory() > memory[&own]);
     }
 }
