@@ -1,7 +1,6 @@
 //! `cargo workbook author handout DIR`: makes a copy for a class, searches it for answers, and tries it.
 
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 use anyhow::{Context, Result};
 use repository::handout::Handout;
@@ -44,7 +43,7 @@ pub(crate) fn handout(repo: &Repo, target: &Path, key: Option<&str>, try_it: boo
 
 /// The files that git tracks, relative to the repository root.
 fn tracked(repo: &Repo) -> Result<Vec<PathBuf>> {
-    let names = git::run(Command::new("git").args(["ls-files", "-z"]).current_dir(&repo.root))
+    let names = git::run(repository::git::command(&repo.root).args(["ls-files", "-z"]))
         .context("a handout is a copy of what git tracks")?;
     Ok(String::from_utf8_lossy(&names).split_terminator('\0').map(PathBuf::from).collect())
 }

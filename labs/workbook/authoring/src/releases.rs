@@ -7,7 +7,6 @@
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::{env, fs};
 
 use anyhow::{Context, Result};
@@ -141,9 +140,9 @@ fn merged_by_git(learner: &Learner, release: &FileTree) -> Result<FileTree> {
     let folder = tempfile::tempdir().context("cannot create a temporary folder")?;
     let root = folder.path();
     let git = |args: &[&str]| {
-        let mut command = Command::new("git");
+        let mut command = repository::git::isolated_command(root);
         command.args(["-c", "user.name=a learner", "-c", "user.email=learner@localhost"]);
-        git::run(command.args(args).current_dir(root)).map(drop)
+        git::run(command.args(args)).map(drop)
     };
     let commit = |files: &FileTree, message: &str| {
         let _ = fs::remove_dir_all(root.join("labs"));

@@ -10,6 +10,7 @@ pub mod exercises;
 #[cfg(any(test, feature = "fixture"))]
 pub mod fixture;
 pub mod generate;
+pub mod git;
 pub mod handout;
 pub mod lab_copies;
 pub mod lab_name;

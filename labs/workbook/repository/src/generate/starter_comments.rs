@@ -108,8 +108,6 @@ fn note(repo: &Repo, lab: &Lab, exercise: &Exercise) -> String {
 
 #[cfg(test)]
 mod tests {
-    use std::process::Command;
-
     use super::*;
     use crate::exercise_id::ExerciseId;
     use crate::fixture::small_workbook;
@@ -184,7 +182,7 @@ mod a;
             repo::write(&repo.path(name), text).unwrap();
         }
         let arguments = ["merge-file", "mine", "base", "release"];
-        assert!(Command::new("git").args(arguments).current_dir(&repo.root).status().unwrap().success());
+        assert!(crate::git::isolated_command(&repo.root).args(arguments).status().unwrap().success());
         assert_eq!(repo::read(&repo.path("mine")).unwrap(), answer(&release));
     }
 }
