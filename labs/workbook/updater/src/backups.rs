@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 use std::fmt::Display;
 use std::fs::{self, File, TryLockError};
-use std::io;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, anyhow, bail};
@@ -17,6 +16,8 @@ use crate::releases::Base;
 const BASE: &str = "base.tar.gz";
 /// The staging folder. Once all new files are in it, each is moved by a rename, which needs no disk space.
 const NEW: &str = "new";
+/// The folder for the versions of files that only git's index had.
+const STAGED: &str = "staged";
 
 /// An exclusive lock, held for the duration of an update.
 pub(crate) struct Lock(#[expect(dead_code, reason = "the lock lasts as long as the file is open")] File);
@@ -61,6 +62,12 @@ impl Backup {
         Ok(Backup { root: repo.root.clone(), folder: repo.path(backup::make(repo, files)?) })
     }
 
+    /// Adds the staged versions of files. The copies made by an interrupted update are kept.
+    pub(crate) fn add_staged(&self, files: &FileTree) -> Result<()> {
+        let copies = files.0.iter().map(|(path, file)| (self.folder.join(STAGED).join(path), file));
+        copies.filter(|(copy, _)| !copy.exists()).try_for_each(|(copy, file)| file.write(&copy))
+    }
+
     /// Removes the backup after a failure that happened before any file was changed.
     fn abandon(&self, why: &anyhow::Error) -> anyhow::Error {
         let _ = fs::remove_dir_all(&self.folder);
@@ -96,7 +103,8 @@ impl Backup {
             fs::rename(new.join(path), to)
         };
         let remove_old = |path: &PathBuf| match fs::remove_file(self.root.join(path)) {
-            Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
+            // An interrupted update may have removed the file already, or put a folder in its place.
+            Err(error) if self.root.join(path).is_file() => Err(error),
             _ => {
                 // Also remove the folders that are now empty.
                 let _ =
@@ -104,7 +112,8 @@ impl Backup {
                 Ok(())
             }
         };
-        write.0.keys().try_for_each(step).and_then(|()| remove.iter().try_for_each(remove_old)).map_err(
+        // Remove first, because on a case-insensitive file system an old and a new path can name one file.
+        remove.iter().try_for_each(remove_old).and_then(|()| write.0.keys().try_for_each(step)).map_err(
             |error| {
                 anyhow!(
                     "the update was interrupted: {error}. Your files are backed up in {}; run the update again to finish it",

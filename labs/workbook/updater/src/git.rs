@@ -1,14 +1,26 @@
 //! Updates in a learner's clone: fetches the newest release, and adds the update to the clone's history.
 
-use std::fs;
+mod history;
+mod message;
+
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
 
+pub(crate) use self::history::HistoryUpdate;
 use crate::file_tree::FileTree;
-use crate::plan::Plan;
+
+/// Overrides the user's settings that would change the files of a release, or stop an update halfway.
+const SETTINGS: [&str; 6] = [
+    "core.attributesFile=/dev/null",
+    "core.autocrlf=false",
+    "core.eol=lf",
+    "core.hooksPath=/dev/null",
+    "core.quotePath=false",
+    "core.safecrlf=false",
+];
 
 /// A git clone whose root is the workbook's root.
 pub struct Git {
@@ -24,11 +36,10 @@ impl Git {
     }
 
     fn command(&self, args: &[&str]) -> Command {
-        let mut command = Command::new("git");
-        command
-            .current_dir(&self.root)
-            .args(["-c", "core.autocrlf=false", "-c", "core.quotePath=false"])
-            .args(args);
+        let git = if cfg!(test) { repository::git::isolated_command } else { repository::git::command };
+        let mut command = git(&self.root);
+        command.args(SETTINGS.iter().flat_map(|setting| ["-c", setting])).args(args);
+        command.env("GIT_ATTR_NOSYSTEM", "1");
         // Fail instead of prompting for a password, which the user might not notice.
         command.env("GIT_TERMINAL_PROMPT", "0").stdin(Stdio::null());
         command
@@ -47,8 +58,8 @@ impl Git {
         named("upstream").or_else(|| named("origin")).or_else(|| all.lines().next()).map(str::to_string)
     }
 
-    /// Fails if git has an unfinished operation or an unresolved conflict. An update moves the branch and
-    /// resets the index, so git would lose track of them.
+    /// Fails if git has an unfinished operation or an unresolved conflict, because an update moves the branch
+    /// and changes the index, so git would lose track of them. Also fails if either of the two is locked.
     pub(crate) fn require_idle(&self) -> Result<()> {
         for (file, what, end) in [
             ("MERGE_HEAD", "merge", "git merge --abort"),
@@ -64,6 +75,16 @@ impl Git {
             ensure!(
                 !self.root.join(path).exists(),
                 "a {what} is in progress in this clone. Finish it first, or abort it: {end}"
+            );
+        }
+        let branch = self.output_of(&["symbolic-ref", "--quiet", "HEAD"]);
+        for locked in ["index", "HEAD"].into_iter().chain(branch.as_deref().ok()) {
+            let lock = self.output_of(&["rev-parse", "--git-path", locked])? + ".lock";
+            ensure!(
+                !self.root.join(&lock).exists(),
+                "{} exists, so another git command is running in this clone, or one has crashed. Wait for it \
+                 to finish, or delete that file if none is running, and update again. Nothing was changed",
+                self.root.join(&lock).display()
             );
         }
         // A conflict in `git stash pop` is recorded only in the index.
@@ -86,13 +107,10 @@ impl Git {
         })
     }
 
-    /// The name and the URL of a remote, without a token that the URL may contain.
+    /// The name and the URL of a remote, without the credentials that the URL may contain.
     pub(crate) fn describe(&self, remote: &str) -> String {
         let url = self.output_of(&["remote", "get-url", remote]).unwrap_or_default();
-        match url.strip_prefix("https://").and_then(|rest| rest.split_once('@')) {
-            Some((_, address)) => format!("{remote} (https://{address})"),
-            None => format!("{remote} ({url})"),
-        }
+        format!("{remote} ({})", message::without_credentials(&url))
     }
 
     pub(crate) fn head(&self) -> Result<String> {
@@ -107,64 +125,9 @@ impl Git {
         self.output_of(&["merge-base", one, other]).ok()
     }
 
-    /// All files of a commit.
+    /// All files of a commit or a tree.
     pub fn tree(&self, commit: &str) -> Result<FileTree> {
         FileTree::of_tar(&run(&mut self.command(&["archive", "--format=tar", commit]))?[..])
-    }
-
-    /// Fast-forwards the branch to the release. If the learner has commits, creates a merge commit with
-    /// the changes that `plan` returns for the files of the last commit.
-    pub(crate) fn record(&self, release: &str, plan: impl Fn(&FileTree) -> Result<Plan>) -> Result<()> {
-        let head = self.head()?;
-        let base = self.merge_base(&head, release);
-        let next = if base.as_ref() == Some(&head) {
-            release.to_string()
-        } else {
-            let plan = plan(&self.tree(&head)?)?;
-            let is_merged = base.as_deref() == Some(release) && plan.write.0.is_empty();
-            if is_merged { head.clone() } else { self.merge(&head, release, &plan)? }
-        };
-        self.output_of(&["update-ref", "-m", "workbook: update", "HEAD", &next, &head])?;
-        // Reset the index to the new commit, so that uncommitted work stays uncommitted.
-        self.output_of(&["read-tree", &next])?;
-        let _ = self.output_of(&["update-index", "-q", "--refresh"]);
-        Ok(())
-    }
-
-    /// Creates a merge commit by applying the plan to `head`. All other entries stay, including symbolic
-    /// links and submodules, which a [`FileTree`] cannot hold.
-    fn merge(&self, head: &str, release: &str, plan: &Plan) -> Result<String> {
-        let git = PathBuf::from(self.output_of(&["rev-parse", "--absolute-git-dir"])?);
-        let (folder, index) = (git.join("workbook-update"), git.join("workbook-update-index"));
-        let _ = fs::remove_dir_all(&folder);
-        let _ = fs::remove_file(&index);
-        fs::create_dir(&folder).with_context(|| format!("cannot create {}", folder.display()))?;
-        plan.write.write(&folder)?;
-        let with_index = |args: &[&str]| {
-            let mut command = self.command(&[]);
-            command.env("GIT_INDEX_FILE", &index).arg("--work-tree").arg(&folder).args(args);
-            run(command.current_dir(&folder))
-        };
-        let tree = with_index(&["read-tree", head]).and_then(|_| {
-            for path in &plan.remove {
-                with_index(&["update-index", "--force-remove", "--", &repository::repo::slashes(path)])?;
-            }
-            with_index(&["add", "--ignore-removal", "--force", "."])?;
-            with_index(&["write-tree"])
-        });
-        let _ = fs::remove_dir_all(&folder);
-        let _ = fs::remove_file(&index);
-        let tree = String::from_utf8_lossy(&tree?).trim().to_string();
-        let mut commit =
-            self.command(&["commit-tree", &tree, "-p", head, "-p", release, "-m", "Update the workbook"]);
-        if self.output_of(&["config", "user.email"]).is_err() {
-            for who in ["AUTHOR", "COMMITTER"] {
-                commit
-                    .env(format!("GIT_{who}_NAME"), "workbook")
-                    .env(format!("GIT_{who}_EMAIL"), "workbook@localhost");
-            }
-        }
-        Ok(String::from_utf8_lossy(&run(&mut commit)?).trim().to_string())
     }
 }
 
@@ -177,13 +140,11 @@ pub(crate) fn why_unusable(root: &Path) -> String {
     }
 }
 
-/// Runs a git command, and returns its output. The error is the last line of git's error output.
+/// Runs a git command, and returns its output. The error is the cause that git gives.
 pub fn run(command: &mut Command) -> Result<Vec<u8>> {
     let output = command.output().context("cannot run git")?;
     if output.status.success() {
         return Ok(output.stdout);
     }
-    let stderr = String::from_utf8_lossy(&output.stderr);
-    let line = stderr.lines().rev().find(|line| !line.trim().is_empty()).unwrap_or("git failed");
-    bail!("{}", line.trim_start_matches("fatal: ").trim())
+    bail!("{}", message::cause(&String::from_utf8_lossy(&output.stderr)))
 }

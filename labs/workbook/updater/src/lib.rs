@@ -25,7 +25,7 @@ mod tests;
 
 use std::path::Path;
 
-use anyhow::Result;
+use anyhow::{Result, anyhow};
 use colored::Colorize;
 use repository::handout::Handout;
 use repository::progress::Progress;
@@ -33,7 +33,8 @@ use repository::repo::{self, Repo};
 use terminal::say;
 
 use self::backups::Backup;
-use self::git::Git;
+use self::file_tree::FileTree;
+use self::git::{Git, HistoryUpdate};
 pub use self::new::{new, repair_handout};
 use self::newest_release::{Release, newest};
 use self::plan::Plan;
@@ -70,13 +71,28 @@ fn update_to(repo: &Repo, git: Option<&Git>, release: &Release, check: bool, reb
         Some(handout) => new::sealed(&release.tree, handout)?,
         None => release.tree.clone(),
     };
-    let plan = plan::plan(&files, &base, handout.is_some(), &read)?;
+    let mut plan = plan::plan(&files, &base, handout.is_some(), &read)?;
     if plan.write.0.is_empty() && plan.remove.is_empty() && unfinished.is_none() {
         say!("  {}", release.up_to_date);
         for path in plan.preserved.iter().map(|path| repo::here().show(path)) {
             say!("  {path} differs from the release, because you have edited or reverted it.");
         }
         return Ok(());
+    }
+    let plan_of = |tree: &FileTree| {
+        let read = |path: &Path| tree.0.get(path).map(|file| file.bytes.clone());
+        let base = base_release::find(&repo.root, git, release, &read).unwrap_or_else(|_| base.clone());
+        plan::plan(&files, &base, handout.is_some(), &read)
+    };
+    let history = git
+        .zip(release.commit.as_ref())
+        .map(|(git, commit)| HistoryUpdate::prepare(git, commit, plan_of))
+        .transpose()
+        .map_err(|why| anyhow!("{why:#}. Nothing was changed"))?;
+    for note in history.iter().flat_map(|history| &history.staged_notes) {
+        if !plan.notes.contains(note) {
+            plan.notes.push(format!("In what you have staged, {note}"));
+        }
     }
     print_plan(&base, &since, &plan, check);
     if check {
@@ -89,19 +105,16 @@ fn update_to(repo: &Repo, git: Option<&Git>, release: &Release, check: bool, reb
         Some((copies, _)) => copies,
         None => Backup::make(repo, &plan.keep)?,
     };
+    if let Some(history) = &history {
+        copies.add_staged(&history.staged_files)?;
+    }
     copies.replace(&base, &plan.write, &plan.remove)?;
     Progress::edit(repo, |progress| {
         renumber(progress, &plan);
         forget_scores(repo);
     })?;
-    if let (Some(git), Some(commit)) = (git, &release.commit) {
-        // The last commit gets its own plan, so that uncommitted work is not committed.
-        git.record(commit, |head| {
-            let read = |path: &Path| head.0.get(path).map(|file| file.bytes.clone());
-            let base =
-                base_release::find(&repo.root, Some(git), release, &read).unwrap_or_else(|_| base.clone());
-            plan::plan(&files, &base, handout.is_some(), &read)
-        })?;
+    if let Some(history) = &history {
+        history.record()?;
     }
     base_release::store(&repo.root, &release.tree)?;
     if let Some(folder) = copies.finish()? {

@@ -91,8 +91,16 @@ pub fn plan(release: &FileTree, base: &Base, is_handout: bool, read: Read<'_>) -
     }
     let kept = answers.iter().filter(|(_, answer)| answer.why.is_none());
     plan.answers = kept.map(|(name, _)| name.split(' ').next()).collect::<BTreeSet<_>>().len();
+    let removed = Vec::from_iter(base.sums.keys().filter(|path| !release.0.contains_key(*path)));
     for (path, file) in &release.0 {
-        let mine = read(path);
+        // After a rename that changes only the case, a case-insensitive file system finds the old file under
+        // the new name. That file will be removed, so the new one counts as missing.
+        let is_old_file = |mine: &Vec<u8>| {
+            removed
+                .iter()
+                .any(|old| old.as_os_str().eq_ignore_ascii_case(path) && read(old).as_ref() == Some(mine))
+        };
+        let mine = read(path).filter(|mine| !is_old_file(mine));
         let file = if is_learners(path) {
             let (text, source) = (release.text(path).unwrap_or_default(), sources.get(path.as_path()));
             let file = File::text(lab_file(path, &text, source, &answers, &mut plan)?);
@@ -110,7 +118,7 @@ pub fn plan(release: &FileTree, base: &Base, is_handout: bool, read: Read<'_>) -
             plan.write.0.insert(path.clone(), file);
         }
     }
-    for path in base.sums.keys().filter(|path| !release.0.contains_key(*path)) {
+    for path in removed {
         let Some(mine) = read(path) else { continue };
         if is_changed(path, &mine, base, is_handout) {
             plan.back_up(path, "is no longer part of the workbook");

@@ -1,19 +1,21 @@
 //! End-to-end updates of small workbooks, with and without git.
 
+mod git_errors;
+mod git_settings;
 mod git_states;
 mod given_code;
 mod other_files;
+mod renames;
 mod reverts;
+mod staged;
 
 use std::fs;
 use std::path::PathBuf;
-use std::process::Command;
 
 use repository::repo;
 use tempfile::TempDir;
 
 use super::*;
-use crate::file_tree::FileTree;
 use crate::newest_release::why_no_remote;
 
 const STARTER: &str = "\
@@ -75,11 +77,8 @@ impl World {
     }
 
     fn try_git(&self, folder: &str, args: &[&str]) -> Result<Vec<u8>> {
-        let mut command = Command::new("git");
-        command
-            .current_dir(self.path(folder))
-            .args(["-c", "user.name=a", "-c", "user.email=a@localhost"])
-            .args(args);
+        let mut command = repository::git::isolated_command(&self.path(folder));
+        command.args(["-c", "user.name=a", "-c", "user.email=a@localhost"]).args(args);
         git::run(&mut command)
     }
 
@@ -313,13 +312,13 @@ fn the_embedded_release_has_every_file_that_git_tracks() {
         .unwrap();
     }
     let list = |options: &[&str]| {
-        let mut git = std::process::Command::new("git");
-        let names =
-            git::run(git.args(["ls-files", "-z"]).args(options).current_dir(&root)).expect("git runs");
+        let mut git = repository::git::command(&root);
+        let names = git::run(git.args(["ls-files", "-z"]).args(options)).expect("git runs");
         Vec::from_iter(String::from_utf8_lossy(&names).split_terminator('\0').map(PathBuf::from))
     };
     // A learner may have deleted files, or committed their progress.
-    let own = [list(&["--deleted"]), list(&["--cached", "--ignored", "--exclude-standard"])].concat();
+    let own = [list(&["--deleted"]), list(&["--cached", "--ignored", "--exclude-per-directory=.gitignore"])]
+        .concat();
     let embedded = FileTree::of_folder(&root).expect("a release").0;
     let mut missing = list(&[]);
     assert!(!missing.is_empty());

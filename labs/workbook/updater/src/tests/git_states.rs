@@ -63,3 +63,14 @@ fn a_repository_without_a_commit_blocks_the_update() {
     world.git("mine", &["checkout", "--orphan", "empty"]);
     world.assert_refused("has no commit yet");
 }
+
+#[test]
+fn a_leftover_lock_file_blocks_the_update_until_it_is_deleted() {
+    let world = World::new();
+    for lock in [".git/index.lock", ".git/HEAD.lock", ".git/refs/heads/main.lock"] {
+        world.write(&format!("mine/{lock}"), "");
+        world.assert_refused(lock);
+        fs::remove_file(world.path("mine").join(lock)).expect("it is still there");
+    }
+    world.update().expect("an update");
+}
