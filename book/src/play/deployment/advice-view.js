@@ -7,6 +7,7 @@ import { t } from "../language.js";
 import { jumpTo, link, titledList } from "./elements.js";
 import { stepsFor } from "./steps.js";
 import { adviceName, adviceOf, sidesOf } from "./trades.js";
+import { targetsText } from "./words.js";
 
 function stepView(/** @type {Step} */ { text, commands, link: href }) {
     const guide = href ? [" ", link(href, t("Instructions"))] : [];
@@ -41,14 +42,15 @@ export class AdviceView {
 
     /** @returns {HTMLElement} */
     tradeView(/** @type {Advice} */ advice) {
-        const title = make("p", { tabindex: -1 }, make("b", {}, adviceName(this.report.rows, advice), " · ", withCode(advice.label)));
+        const targets = make("small", {}, targetsText(this.report.deployment, advice.deployment, this.names));
+        const title = make("p", { tabindex: -1 }, make("b", {}, adviceName(this.report.rows, advice), " · ", withCode(advice.label)), targets);
         const steps = stepsFor(this.report.deployment, advice.deployment, this.names);
         this.titles.set(advice, title);
         return make(
             "div",
             { class: "deployment-advice" },
             title,
-            make("div", { class: "deployment-trade" }, sidesOf(advice).map(({ name, heading, items }) => titledList(`deployment-${name}`, heading, items))),
+            make("div", { class: "deployment-trade" }, sidesOf(advice, this.names).map(({ name, heading, items }) => titledList(`deployment-${name}`, heading, items))),
             make("details", {}, make("summary", {}, t("How to make this change")), make("ol", {}, steps.map(stepView))),
             make("button", { type: "button", class: "deployment-apply", onclick: () => this.onApply(advice) }, t("Apply and compare")),
         );

@@ -2,14 +2,18 @@
 
 /** @import { Deployment, Failure, Host } from "./types.js" */
 import { isEligible, nodesOf, replicasOf, voters, withRole, zonesOf } from "./deployment.js";
-import { afterFailover } from "./edits.js";
+import { afterFailover, withDown } from "./edits.js";
 import { failoverObstacle } from "./obstacles.js";
 
-/** The failures of the table. A second failure is listed only if a failover has made it fatal. */
+/** The failures of the table. One that follows a failover or a sentinel's death is listed only if that has made it fatal. */
 export function failuresOf(/** @type {Deployment} */ deployment) {
     const all = allFailures(deployment);
-    const isFatalAlready = (/** @type {Failure} */ { zone }) => all.some(other => other.id === `zone-lost ${zone}` && failoverObstacle(other));
-    return all.filter(failure => failure.kind !== "second" || failoverObstacle(failure) && !isFatalAlready(failure));
+    return all.filter(failure => {
+        const { kind, zone, hosts } = failure;
+        if (kind !== "second" && kind !== "sentinel-down") return true;
+        const alone = kind === "second" ? `zone-lost ${zone}` : `crash ${hosts[0].name}`;
+        return failoverObstacle(failure) && !all.some(other => other.id === alone && failoverObstacle(other));
+    });
 }
 
 /**
@@ -33,10 +37,14 @@ function allFailures(/** @type {Deployment} */ deployment) {
      * @type {(kind: Failure["kind"]) => (master: Host) => Failure}
      */
     const ofShard = kind => master => ({ ...ofHost(kind)(master), hosts: [...replicasOf(layout, master), master] });
+    /** @type {(sentinel: Host) => Failure} */
+    const withDeadSentinel = sentinel =>
+        ({ ...ofHost("sentinel-down")(sentinel), layout: withDown(layout, sentinel, true), hosts: masters, deadSentinel: sentinel.name });
     const candidates = replicas.filter(host => isEligible(layout, host) && !failoverObstacle(ofHost("crash")(masterOf(layout, host))));
     const zones = zonesOf([...nodesOf(layout), ...sentinels]);
     return [
         ...[...masters, ...replicas, ...sentinels].map(ofHost("crash")),
+        ...sentinels.map(withDeadSentinel),
         ...masters.map(ofHost("restart")),
         ...masters.map(ofHost("power")),
         // A sentinel has no data to lose.

@@ -3,14 +3,13 @@
 /** @import { Advice, Deployment, Host, Report, Row } from "./types.js" */
 /** @import { Source } from "./sources.js" */
 import { sentences, t } from "../language.js";
-import { CAUSES } from "./causes.js";
 import { ownSettings, persistenceOf, promotionSetting, settingsOf } from "./deployment.js";
 import { guessesOf, hasGuessedZones } from "./guesses.js";
 import { ranked, worstRows } from "./rows.js";
 import { hostSource, persistenceSource, sourceOf } from "./sources.js";
 import { adviceName, adviceOf, referenceText, sidesOf } from "./trades.js";
 import {
-    CLIENT_KINDS, COLUMNS, GUESSES, KINDS, PERSISTENCE, SOURCES, TRENDS, bugText, cells, consequence, label, roleName, zoneName,
+    CLIENT_KINDS, COLUMNS, GUESSES, KINDS, PERSISTENCE, SOURCES, TRENDS, bugText, causeText, cells, consequence, label, roleName, zoneName,
 } from "./words.js";
 
 /** @type {(head: string[], rows: string[][]) => string} */
@@ -59,7 +58,7 @@ const titledList = (heading, items) => items.length ? [`**${heading}**\n`, ...it
 function finding(rows, row) {
     const { cause, bug, advice } = row;
     if (!cause) return [];
-    return [`- **${label(row)}**: ${sentences(CAUSES[cause].text, bug && bugText(bug), advice !== undefined && referenceText(rows, advice))}`];
+    return [`- **${label(row)}**: ${sentences(causeText(row), bug && bugText(bug), advice !== undefined && referenceText(rows, advice))}`];
 }
 
 /** @type {(rows: Row[], advice: Advice) => string[]} */

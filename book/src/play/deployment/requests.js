@@ -126,7 +126,7 @@ function faults(failure, isolated, clients) {
     ];
     const restart = (/** @type {number} */ time) => at(time + layout.restartDelay * 1000, each("restart"));
     switch (failure.kind) {
-        case "crash": return { acts: crash, repair: each("restart") };
+        case "crash": case "sentinel-down": return { acts: crash, repair: each("restart") };
         case "restart": return { acts: [...crash, ...restart(START)], repair: [] };
         case "power": return { acts: [...powerLoss, ...at(START + REBOOT, [heal]), ...restart(START + REBOOT)], repair: [] };
         case "empty": return { acts: [...at(START, each("lose-data")), ...restart(START)], repair: [] };

@@ -1,6 +1,6 @@
 // The worst findings, and the table of failures. Below a row that needs attention stand its cause and a link to its advice.
 
-/** @import { Advice, Deployment, RealNames, Report, Row } from "./types.js" */
+/** @import { Advice, RealNames, Report, Row } from "./types.js" */
 import { make, withCode } from "../dom.js";
 import { t } from "../language.js";
 import { AdviceView } from "./advice-view.js";
@@ -10,7 +10,7 @@ import { hasGuessedZones } from "./guesses.js";
 import { isBad } from "./outcomes.js";
 import { worstRows } from "./rows.js";
 import { referenceText } from "./trades.js";
-import { COLUMNS, GUESSES, TRENDS, bugText, cells, consequence, subjects, title } from "./words.js";
+import { COLUMNS, GUESSES, TRENDS, bugText, causeText, cells, consequence, subjects, title } from "./words.js";
 
 /**
  * @typedef {object} Actions
@@ -18,15 +18,15 @@ import { COLUMNS, GUESSES, TRENDS, bugText, cells, consequence, subjects, title 
  * @property {(advice: Advice) => void} apply
  */
 
-/** @type {(cause: string, kind: Deployment["kind"]) => HTMLElement} */
-function causeView(cause, kind) {
-    const { text, section, symptom, incident } = { ...CAUSES[cause], ...kind === "cluster" && CAUSES[cause].cluster };
+/** @type {(row: Row, cause: string) => HTMLElement} */
+function causeView(row, cause) {
+    const { section, symptom, incident } = { ...CAUSES[cause], ...row.worst.failure.layout.kind === "cluster" && CAUSES[cause].cluster };
     const links = [
         link(section, t("Explanation")),
         symptom && link(`troubleshooting.html#${symptom}`, t("Troubleshooting")),
         incident && link(`ch11-real-incidents.html#${incident}`, t("In production")),
     ];
-    return make("p", {}, withCode(text), links.filter(Boolean).flatMap((element, index) => [index ? " · " : " ", element]));
+    return make("p", {}, withCode(causeText(row)), links.filter(Boolean).flatMap((element, index) => [index ? " · " : " ", element]));
 }
 
 export class TableView {
@@ -37,6 +37,7 @@ export class TableView {
      */
     constructor(report, names, actions) {
         this.report = report;
+        this.names = names;
         this.changes = new AdviceView(report, names, actions.apply);
         this.actions = actions;
         /** @type {Map<Row, {watch: HTMLElement, findings: HTMLElement}>} */
@@ -55,7 +56,7 @@ export class TableView {
         const guess = hasGuessedZones(row) ? make("small", { class: "deployment-guessed" }, GUESSES.zones) : null;
         const flagged = [outcome.recovers !== "yes", outcome.recovers !== "yes", outcome.loss.max > 0];
         const values = cells(row).map((text, index) => make("td", { class: flagged[index] && "flagged", "data-column": COLUMNS[index + 1] }, text));
-        const body = make("tbody", { class: isBad(outcome) && "bad" }, make("tr", {}, make("th", { scope: "row" }, watch, make("small", {}, subjects(row)), guess, mark), values));
+        const body = make("tbody", { class: isBad(outcome) && "bad" }, make("tr", {}, make("th", { scope: "row" }, watch, make("small", {}, subjects(row, this.names)), guess, mark), values));
         const findings = make("td", { colspan: COLUMNS.length });
         this.parts.set(row, { watch, findings });
         if (suspects.length) body.append(make("tr", {}, findings));
@@ -66,7 +67,7 @@ export class TableView {
     worstView() {
         const item = (/** @type {Row} */ row) => {
             const onclick = () => jumpTo(this.parts.get(row)?.watch);
-            return make("li", {}, make("button", { type: "button", onclick }, title(row)), make("p", {}, consequence(row.outcome)));
+            return make("li", {}, make("button", { type: "button", onclick }, title(row)), make("small", {}, subjects(row, this.names)), make("p", {}, consequence(row.outcome)));
         };
         const items = worstRows(this.report.rows).map(item);
         return make("div", { class: "deployment-worst", hidden: !items.length }, make("b", {}, t("The worst findings")), make("ol", {}, items));
@@ -76,7 +77,7 @@ export class TableView {
     showFindings(/** @type {Row} */ row) {
         const { cause, bug, advice } = row;
         const parts = [
-            cause && causeView(cause, this.report.deployment.kind),
+            cause && causeView(row, cause),
             bug && make("p", {}, withCode(bugText(bug)), " ", link("differences.html#failover-bugs", t("Failover bugs"))),
             advice !== undefined && this.referenceView(advice),
         ];

@@ -1,6 +1,6 @@
 // The advice of a report as trades: each change once, with what it gains and what it costs.
 
-/** @import { Advice, Row } from "./types.js" */
+/** @import { Advice, RealNames, Row } from "./types.js" */
 import { sentences, t } from "../language.js";
 import { ranked } from "./rows.js";
 import { COLUMNS, consequence, label, values } from "./words.js";
@@ -18,10 +18,10 @@ export function referenceText(/** @type {Row[]} */ rows, /** @type {Advice | nul
 
 /**
  * A row with only the columns that have moved in one direction, so that a gain never appears among the costs.
- * @type {(row: Row, direction: -1 | 1) => string}
+ * @type {(row: Row, direction: -1 | 1, names?: RealNames) => string}
  */
-function effectText(row, direction) {
-    const failure = label(row);
+function effectText(row, direction, names) {
+    const failure = label(row, names);
     if (!row.before) return t("{failure} is a new risk. {outcome}", { failure, outcome: consequence(row.outcome) });
     const [old, now] = [values(row.before), values(row.outcome)];
     const change = (/** @type {string} */ column, /** @type {number} */ index) =>
@@ -29,13 +29,17 @@ function effectText(row, direction) {
     return sentences(t("{failure}." /* A row of the table. What changes in it follows. */, { failure }), ...COLUMNS.slice(1).map(change));
 }
 
-export const costText = (/** @type {Row} */ row) => effectText(row, 1);
+/** @type {(row: Row, names?: RealNames) => string} */
+export const costText = (row, names) => effectText(row, 1, names);
 
-/** @returns {{name: string, heading: string, items: string[]}[]} The two sides of a trade. */
-export function sidesOf(/** @type {Advice} */ { gains, costs, warning }) {
-    const simulated = costs.length ? costs.map(costText) : [t("The change makes no failure in the table worse.")];
+/**
+ * The two sides of a trade.
+ * @type {(advice: Advice, names?: RealNames) => {name: string, heading: string, items: string[]}[]}
+ */
+export function sidesOf({ gains, costs, warning }, names) {
+    const simulated = costs.length ? costs.map(row => costText(row, names)) : [t("The change makes no failure in the table worse.")];
     return [
-        { name: "gains", heading: t("What you gain"), items: gains.map(row => effectText(row, -1)) },
+        { name: "gains", heading: t("What you gain"), items: gains.map(row => effectText(row, -1, names)) },
         { name: "costs", heading: t("What it costs"), items: [...warning ? [warning] : [], ...simulated] },
     ];
 }

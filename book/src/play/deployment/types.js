@@ -34,12 +34,13 @@
 /**
  * @typedef {object} Failure
  * @property {string} id The same failure has the same ID in a changed deployment.
- * @property {"crash" | "restart" | "power" | "empty" | "freeze" | "zone-lost" | "zone-cut" | "second" | "rolling" | "switchover"} kind
+ * @property {"crash" | "sentinel-down" | "restart" | "power" | "empty" | "freeze" | "zone-lost" | "zone-cut" | "second" | "rolling" | "switchover"} kind
  * @property {Deployment} deployment
  * @property {Deployment} layout The deployment when the failure begins. It lacks the replicas that are down.
  * @property {Host[]} hosts The hosts of the layout that fail. A rollout stops them in this order.
  * @property {number} [zone]
  * @property {string} [promoted] In a second failure: the replica that the first one has made a master.
+ * @property {string} [deadSentinel] The sentinel that has failed before the master does.
  */
 
 /** @typedef {{do: string, at?: number} & Record<string, unknown>} Act See `book/tools/engine/src/lib.rs`. */

@@ -1,8 +1,11 @@
 // The words of the table, which the page and the Markdown share.
 
-/** @import { Bug, Failure, Host, Outcome, Range, Row } from "./types.js" */
+/** @import { Bug, Deployment, Failure, Host, Outcome, Range, RealNames, Row } from "./types.js" */
 import { list } from "../acts.js";
 import { sentences, t } from "../language.js";
+import { CAUSES } from "./causes.js";
+import { replicasOf, zonesOf } from "./deployment.js";
+import { failedMasters, survivors } from "./obstacles.js";
 import { extentOf } from "./outcomes.js";
 
 export const COLUMNS = [t("Failure"), t("Recovers by itself"), t("Seconds without writes"), t("Data lost")];
@@ -34,6 +37,7 @@ const FAILURES = {
     "crash master": t("A master crashes, and stays down"),
     "crash replica": t("A replica crashes"),
     "crash sentinel": t("A sentinel crashes"),
+    "sentinel-down": t("A master crashes while a sentinel is down"),
     restart: t("A master crashes, and restarts with its files"),
     power: t("A master loses power, and reboots"),
     "empty master": t("A master restarts empty"),
@@ -60,16 +64,54 @@ export function title(/** @type {Row} */ { worst: { failure } }) {
     return FAILURES[failure.kind] ?? FAILURES[`${failure.kind} ${failure.hosts[0].role}`];
 }
 
-/** A rollout is named after the master of its shard, which is its last host. */
-export function subject(/** @type {Failure} */ { zone, hosts, promoted }) {
-    if (promoted) return t("zone {zone} once {promoted} is a master", { zone, promoted });
-    return zone ? zoneName(zone) : hosts[hosts.length - 1].name;
+/**
+ * What the reader knows a zone by: its pasted name, or else its machines. Without `names`, it has only generated names.
+ * @type {(deployment: Deployment, zone: number, names?: RealNames) => string}
+ */
+function contentsOf({ hosts }, zone, names) {
+    const machineOf = (/** @type {Host} */ host) => names?.addresses.get(host.name)?.replace(/:\d+$/, "");
+    // A machine is in one zone. A host that has moved away from the machine's first host no longer has its address.
+    const describe = (/** @type {Host} */ host) => hosts.find(other => machineOf(other) === machineOf(host))?.zone === zone && machineOf(host) || host.name;
+    return names?.zoneNames.get(zone) ?? list([...new Set(hosts.filter(host => host.zone === zone).map(describe))]);
 }
 
-/** The hosts or zones of a row. Each is a failure of its own. */
-export const subjects = (/** @type {Row} */ { failures }) => failures.map(subject).join(", ");
+/**
+ * A rollout is named after the master of its shard, which is its last host.
+ * @type {(failure: Failure, names?: RealNames) => string}
+ */
+export function subject({ deployment, zone, hosts, promoted, deadSentinel }, names) {
+    if (!zone) return deadSentinel ?? hosts[hosts.length - 1].name;
+    const place = t("zone {zone}: {hosts}", { zone, hosts: contentsOf(deployment, zone, names) });
+    return promoted ? t("{place}, once {promoted} is a master", { place, promoted }) : place;
+}
 
-export const label = (/** @type {Row} */ row) => t("{failure} ({subjects})", { failure: title(row), subjects: subjects(row) });
+/**
+ * The hosts or zones of a row. Each is a failure of its own.
+ * @type {(row: Row, names?: RealNames) => string}
+ */
+export const subjects = ({ failures }, names) => failures.map(failure => subject(failure, names)).join(failures[0].zone ? "; " : ", ");
+
+/** @type {(row: Row, names?: RealNames) => string} */
+export const label = (row, names) => t("{failure} ({subjects})", { failure: title(row), subjects: subjects(row, names) });
+
+/** The cause of a row. A zone can hold nodes of many shards, so those that have no copy outside it are named. */
+export function causeText(/** @type {Row} */ { cause = "unknown", failures }) {
+    const shards = failures.flatMap(failure => failedMasters(failure).flatMap(master => {
+        const shard = [master, ...replicasOf(failure.layout, master)];
+        return survivors(failure, shard).length ? [] : shard.map(host => host.name);
+    }));
+    return sentences(CAUSES[cause].text, cause === "same-zone" && t("This affects {hosts}.", { hosts: list(shards) }));
+}
+
+/**
+ * Says which of the reader's zones are meant, if a change puts hosts into them.
+ * @type {(before: Deployment, after: Deployment, names?: RealNames) => string}
+ */
+export function targetsText(before, after, names) {
+    const placed = after.hosts.filter(host => before.hosts.find(({ name }) => name === host.name)?.zone !== host.zone);
+    const zones = zonesOf(placed).filter(zone => zonesOf(before.hosts).includes(zone));
+    return sentences(...zones.map(zone => t("Zone {zone} is the zone of {hosts}.", { zone, hosts: contentsOf(before, zone, names) })));
+}
 
 function seconds(/** @type {Range} */ { min, max }) {
     const [from, to] = [min, max].map(value => Math.round(value / 1000));

@@ -67,7 +67,7 @@ test("the Markdown has the guesses above the table, and marks the rows about zon
     const rows = [await rowOf(deployment, "crash redis-3"), await rowOf(deployment, "zone-lost 3")];
     const markdown = toMarkdown({ deployment, warnings, rows });
     assert.match(markdown, /has 4 zones.*`kubectl get pods -o wide`.*redis-4: snapshots.*`cluster-node-timeout 15000`.*\| Failure/s);
-    assert.deepEqual(markdown.match(/.*Zones assumed/g), ["| A zone is lost (zone 3) *Zones assumed"]);
+    assert.deepEqual(markdown.match(/.*Zones assumed/g), ["| A zone is lost (zone 3: redis-3) *Zones assumed"]);
     assert.doesNotMatch(markdown, /10\.7|\beast/);
 });
 
