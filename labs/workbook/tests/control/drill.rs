@@ -59,6 +59,35 @@ fn a_build_has_colours_only_where_they_are_wanted() {
 
 #[test]
 #[ignore = "uses the book's ports"]
+fn a_build_shows_the_same_progress_whether_cargo_is_set_to_quiet_or_verbose() {
+    for setting in ["quiet", "verbose"] {
+        let workbook = Workbook::new();
+        // The real cargo builds an empty crate.
+        let cargo = env!("CARGO");
+        workbook.install("cargo", &format!("cat tools/messages.json; cd empty; exec '{cargo}' build"));
+        let script = format!(
+            r#"unset ${{!CARGO_@}}; mkdir -p empty/{{src,.cargo}}; touch empty/src/lib.rs
+            echo 'package = {{ name = "empty", edition = "2024" }}
+                  workspace = {{}}' > empty/Cargo.toml
+            echo 'term.{setting} = true' > empty/.cargo/config.toml
+            "$WORKBOOK" scratch --keep"#
+        );
+        let screen = workbook.expect(&script, &["Building the", "Built the"]);
+        assert!(!screen.contains("Running"), "{screen}");
+    }
+}
+
+#[test]
+#[ignore = "uses the book's ports"]
+fn status_says_how_to_resume_a_suspended_drill() {
+    let script = "
+        set -m; cargo workbook drill 1 > drill.log & set +m
+        await PONG ha-cli -p 7001 PING; kill -STOP -- -$!; cargo workbook cluster status";
+    Workbook::new().expect(script, &["Ctrl-Z", ": fg"]);
+}
+
+#[test]
+#[ignore = "uses the book's ports"]
 fn down_ends_the_nodes_that_an_experiment_has_left() {
     let script = r#"
         node=target/cluster/experiments/1-promise-1/master

@@ -65,6 +65,8 @@ pub(crate) fn follow(command: Command, what: &str) -> Result<()> {
 fn run(mut command: Command, what: &str) -> Result<Output> {
     // Force progress output, although cargo writes to a pipe.
     command.env("CARGO_TERM_PROGRESS_WHEN", "always").env("CARGO_TERM_PROGRESS_WIDTH", "200");
+    // The user's settings would hide the progress, or add each `rustc` command to the messages.
+    command.env("CARGO_TERM_QUIET", "false").env("CARGO_TERM_VERBOSE", "false");
     if io::stderr().is_terminal() && colored::control::SHOULD_COLORIZE.should_colorize() {
         command.args(["--color", "always"]);
     }
