@@ -167,7 +167,7 @@ fn nothing_is_stopped_with_keep_or_without_eval() {
 fn the_programs_follow_the_reference_build_and_no_other() {
     let script = r#"
         eval "$(cargo workbook scratch --keep)"
-        ln -sf /bin/echo tools/ha-cli
+        rm tools/ha-cli; printf '#!/bin/sh\necho "$1"\n' > tools/ha-cli; chmod +x tools/ha-cli
         cargo workbook cluster up --without 'one direction'; ha-cli -p 7000 PING
         cargo workbook cluster down; cargo workbook cluster up; ha-cli rebuilt"#;
     Workbook::new().expect(script, &["PONG", "\nrebuilt\n"]);

@@ -20,7 +20,7 @@ case "$*" in *ha-server*) while [ -e slow ]; do sleep 0.05; done;; esac
 "#;
 
 /// Stands in for `book serve --port N`. `start` only waits for some reply.
-const BOOK: &str = "#!/bin/sh\nexec ha-server --port \"$3\" --save ''\n";
+const BOOK: &str = "#!/bin/sh\nunset HA_EXIT_WITH_PARENT\nexec ha-server --port \"$3\" --save ''\n";
 
 /// Repeats a command until its output contains a text: `await TEXT COMMAND…`.
 const AWAIT: &str = r#"#!/bin/sh
@@ -91,7 +91,10 @@ impl Workbook {
         command.env("PATH", format!("{}/tools:{}", self.root.display(), env::var("PATH").unwrap()));
         command.env("WORKBOOK", env!("CARGO_BIN_EXE_workbook")).env("NO_COLOR", "1").env_remove("CARGO");
         command.env_remove("REDISCLI_AUTH").env_remove("VALKEYCLI_AUTH");
-        // The user's startup files might put the real cargo first.
+        // The user's startup files might put the real cargo first, and `CDPATH` redirects `cd`.
+        for name in ["BASH_ENV", "ZDOTDIR", "XDG_CONFIG_HOME", "CDPATH"] {
+            command.env_remove(name);
+        }
         command.env("HOME", &self.root).env("SHELL", "/bin/sh").env("TERM", "xterm");
         let status = command.stdin(Stdio::null()).stdout(open()).stderr(open()).status().unwrap();
         let screen = fs::read_to_string(screen).unwrap();
