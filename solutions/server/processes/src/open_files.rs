@@ -1,12 +1,14 @@
 //! The files that a process has open.
 
+use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::io::{Read, Seek};
 use std::os::unix::ffi::OsStringExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+use std::sync::{Mutex, PoisonError};
 
-use sysinfo::{ProcessRefreshKind, UpdateKind};
+use sysinfo::{ProcessRefreshKind, ProcessStatus, UpdateKind};
 
 use crate::snapshot::snapshot;
 
@@ -15,7 +17,7 @@ pub fn standard_output(pid: u32) -> Option<PathBuf> {
     // `sysinfo` only counts open files. macOS comes with `lsof`, which a slim Linux lacks.
     let path = match has_procfs() {
         true => without_deleted_suffix(&std::fs::read_link(format!("/proc/{pid}/fd/1")).ok()?),
-        false => output_from_lsof(pid)?,
+        false => cached_output(pid, output_from_lsof)?,
     };
     path.is_absolute().then(|| as_seen_by(pid, &path))
 }
@@ -44,11 +46,33 @@ fn without_deleted_suffix(path: &Path) -> PathBuf {
     path.to_str().and_then(|path| path.strip_suffix(" (deleted)")).map_or(path, Path::new).to_owned()
 }
 
+/// Calls `find` only until it has an answer for a process, and not at all for one that has exited. `lsof` is
+/// slow, `cluster status --watch` asks about each node in each frame, and a server keeps its standard output.
+fn cached_output(pid: u32, find: impl FnOnce(u32) -> Option<PathBuf>) -> Option<PathBuf> {
+    /// By process ID and start time, because an ID is reused.
+    static OUTPUTS: Mutex<BTreeMap<(u32, u64), PathBuf>> = Mutex::new(BTreeMap::new());
+    let outputs = || OUTPUTS.lock().unwrap_or_else(PoisonError::into_inner);
+
+    // We cannot read the working directory of a process that is exiting, or of another user's.
+    let system = snapshot(Some(&[pid]), ProcessRefreshKind::nothing().with_cwd(UpdateKind::Always));
+    let mut processes = system.processes().values();
+    let process = processes.find(|one| one.status() != ProcessStatus::Zombie && one.cwd().is_some())?;
+    let key = (pid, process.start_time());
+    if let Some(path) = outputs().get(&key) {
+        return Some(path.clone());
+    }
+
+    let path = find(pid)?;
+    outputs().insert(key, path.clone());
+    Some(path)
+}
+
 /// Asks `lsof` for a process's standard output. Returns `None` if the program is missing.
 fn output_from_lsof(pid: u32) -> Option<PathBuf> {
     // Not every user's PATH includes /usr/sbin.
     let mut lsof = Command::new(if cfg!(target_os = "macos") { "/usr/sbin/lsof" } else { "lsof" });
-    lsof.args(["-nP", "-Fn", "-a", "-d", "1", "-p", &pid.to_string()]).env("LC_ALL", "C");
+    // Without `-b`, it stats every mount point, and waits for a dead network share. `-w` omits the warnings.
+    lsof.args(["-b", "-w", "-nP", "-Fn", "-a", "-d", "1", "-p", &pid.to_string()]).env("LC_ALL", "C");
 
     // Use a file and not a pipe. On macOS, a node that another thread starts at this moment can inherit a new
     // pipe (rust-lang/rust#95584), and we would wait for the end of the output until that node exits.
@@ -78,6 +102,7 @@ mod tests {
     use std::fs::File;
     use std::process::Child;
 
+    use rustix::process::{Pid, WaitId, WaitIdOptions, waitid};
     use tempfile::TempDir;
 
     use super::*;
@@ -105,8 +130,27 @@ mod tests {
     }
 
     #[test]
+    fn the_output_is_looked_up_once_and_forgotten_when_the_process_exits() {
+        let (_folder, mut child, log) = start();
+        let pid = child.id();
+        let cached = || cached_output(pid, |_| panic!("lsof runs again"));
+        assert_eq!(cached_output(pid, |_| None), None);
+        assert_eq!(cached_output(pid, |_| Some(log.clone())).as_ref(), Some(&log));
+        assert_eq!(cached(), Some(log));
+        assert_eq!(cached_output(std::process::id(), |_| None), None);
+
+        drop(child.stdin.take());
+        waitid(WaitId::Pid(Pid::from_child(&child)), WaitIdOptions::EXITED | WaitIdOptions::NOWAIT).unwrap();
+        assert_eq!(cached(), None, "a zombie");
+        child.wait().unwrap();
+        assert_eq!(cached(), None);
+    }
+
+    #[test]
     fn lsof_finds_a_log_in_a_folder_with_a_difficult_name() {
-        if Command::new("lsof").arg("-v").stderr(Stdio::null()).status().is_err() {
+        // BusyBox has a program of that name, which ignores all options.
+        let version = Command::new("lsof").arg("-v").output();
+        if !version.is_ok_and(|output| String::from_utf8_lossy(&output.stderr).contains("revision")) {
             eprintln!("SKIPPED lsof_finds_a_log_in_a_folder_with_a_difficult_name: lsof not found");
             return;
         }
