@@ -1,5 +1,6 @@
 //! The list of running processes.
 
+use std::ffi::OsString;
 use std::time::Duration;
 
 use nix::unistd::{self, getpgid, getsid};
@@ -22,7 +23,8 @@ pub struct Process {
     pub pid: Pid,
     /// `None` if the parent is outside this container.
     pub parent: Option<Pid>,
-    group: Option<Pid>,
+    /// The leader of its process group. `None` if that is outside this container.
+    pub group: Option<Pid>,
     /// The program's file name.
     pub name: String,
     /// The command line, as the system reports it. Redis replaces it by a title, such as `redis-server
@@ -85,20 +87,31 @@ pub fn still_running(processes: &[Process]) -> Vec<Process> {
 fn convert(process: &sysinfo::Process) -> Option<Process> {
     let to_pid = |pid: sysinfo::Pid| Pid::from_raw(pid.as_u32().cast_signed());
     let pid = to_pid(process.pid()).filter(|_| process.status() != ProcessStatus::Zombie)?;
-    let words = Vec::from_iter(process.cmd().iter().map(|word| word.to_string_lossy()));
+    let name = process.name().to_string_lossy().into_owned();
     Some(Process {
         pid,
         parent: process.parent().and_then(to_pid),
         group: leader(getpgid, pid),
-        name: process.name().to_string_lossy().into_owned(),
-        line: words.join(" "),
+        line: command_line(&name, process.cmd()),
+        name,
         is_suspended: process.status() == ProcessStatus::Stop,
     })
 }
 
+/// Redis overwrites its first argument with a title, and the others with zeros. On macOS, `sysinfo` skips the
+/// zeros, and reports the kernel's strings that follow them as arguments.
+fn command_line(name: &str, words: &[OsString]) -> String {
+    let words = Vec::from_iter(words.iter().map(|word| word.to_string_lossy()));
+    let sets_title = name.starts_with("redis-") || name.starts_with("valkey-");
+    match words.first() {
+        Some(title) if sets_title && title.contains(' ') => title.to_string(),
+        _ => words.join(" "),
+    }
+}
+
 #[cfg(test)]
 mod tests {
-    use std::io::{Read, Write};
+    use std::io::{self, Read};
     use std::os::unix::process::CommandExt;
     use std::process::{Child, Command, Stdio};
 
@@ -106,17 +119,31 @@ mod tests {
 
     use super::*;
 
-    /// Starts `cat -u` under the name `ha-server`, with this title in place of the program's path.
+    /// The arguments with which this test program runs only [`stand_in_for_a_server`].
+    const STAND_IN: &str = "--ignored stand_in_for_a_server";
+
+    /// Set for the stand-in, which would otherwise wait for the terminal in `cargo test -- --ignored`.
+    const IS_STAND_IN: &str = "PROCESSES_STAND_IN";
+
+    #[test]
+    #[ignore = "run by start_server"]
+    fn stand_in_for_a_server() {
+        if std::env::var_os(IS_STAND_IN).is_some() {
+            io::copy(&mut io::stdin(), &mut io::sink()).unwrap();
+        }
+    }
+
+    /// Starts this test program under the name `ha-server`, with this title in place of the program's path. A
+    /// system tool would not do, because uutils and BusyBox choose the tool by that name.
     fn start_server(title: &str) -> Child {
         let folder = tempfile::Builder::new().prefix("Ann O'Hara's ").tempdir().unwrap();
         let program = folder.path().join("ha-server");
-        std::os::unix::fs::symlink("/bin/cat", &program).unwrap();
+        std::os::unix::fs::symlink(std::env::current_exe().unwrap(), &program).unwrap();
         let mut command = Command::new(program);
-        let mut child =
-            command.arg0(title).arg("-u").stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
+        command.arg0(title).args(STAND_IN.split(' ')).env(IS_STAND_IN, "1");
+        let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
 
-        // A new process has no command line at first. Wait until it echoes a byte.
-        child.stdin.as_mut().unwrap().write_all(b"?").unwrap();
+        // A new process has no command line at first. Wait until the test harness prints something.
         child.stdout.as_mut().unwrap().read_exact(&mut [0]).unwrap();
         child
     }
@@ -130,14 +157,26 @@ mod tests {
         let mut child = start_server("a title *:7000");
         let server = find(&child).unwrap();
         assert!(server.is_server(), "{server:?}");
-        assert_eq!((server.line.as_str(), server.parent), ("a title *:7000 -u", Some(getpid())));
+        assert_eq!((&server.line, server.parent), (&format!("a title *:7000 {STAND_IN}"), Some(getpid())));
         assert!(server.is_job_of(getpid()) && !server.is_job_of(server.pid));
         child.wait().unwrap();
     }
 
     #[test]
+    fn the_title_of_redis_is_its_whole_command_line() {
+        let line = |name, words: [&str; 2]| command_line(name, &words.map(OsString::from));
+        for (name, title) in
+            [("redis-server", "redis-server *:7100"), ("valkey-server", "/opt/valkey-server *:7100")]
+        {
+            assert_eq!(line(name, [title, "ptr_munge="]), title);
+        }
+        assert_eq!(line("redis-server", ["redis-server", "redis.conf"]), "redis-server redis.conf");
+        assert_eq!(line("cargo", ["/redis-labs/my tools/cargo", "test"]), "/redis-labs/my tools/cargo test");
+    }
+
+    #[test]
     fn a_suspended_process_is_listed_and_a_zombie_is_not() {
-        let mut child = start_server("cat");
+        let mut child = start_server("ha-server");
         let pid = Pid::from_child(&child);
         let is_suspended_after = |signal, state| {
             kill_process(pid, signal).unwrap();
