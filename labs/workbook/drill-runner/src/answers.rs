@@ -82,7 +82,7 @@ pub(crate) fn run(repo: &Repo, scope: Scope, mut schedules: Vec<Schedule>, optio
     Ok(passes)
 }
 
-/// Gives the schedules their ports. Stops nodes left over from this drill's last run.
+/// Gives the schedules their ports. Removes crashed nodes, and those left over from this drill's last run.
 fn choose_ports(repo: &Repo, schedules: &mut [Schedule], requested: Option<u16>) -> Result<()> {
     if let Some(running) = Plan::load(repo).filter(|plan| pid_files::is_running(repo, plan)) {
         let healed = Plan { partition: Vec::new(), ..running };
@@ -91,8 +91,8 @@ fn choose_ports(repo: &Repo, schedules: &mut [Schedule], requested: Option<u16>)
         if schedules.iter().all(|schedule| Plan { port, ..schedule.plan.clone() } != healed) {
             bail!("{} is running. Stop it first: cargo workbook cluster down", healed.describe());
         }
-        lifecycle::down(repo);
     }
+    lifecycle::remove_earlier_nodes(repo)?;
     let port = ports::choose(repo, requested, FIRST_PORT, |port| {
         schedules.iter().flat_map(|schedule| Plan { port, ..schedule.plan.clone() }.nodes()).collect()
     })?;

@@ -28,7 +28,7 @@ pub(crate) use self::request::ask;
 use crate::narration::{self, announce};
 use crate::testbed::{LIMIT, Lifetime, Problem, Servers, Testbed, health};
 
-/// Like [`ports::choose`], but fails if other nodes are running.
+/// Like [`ports::choose`], but fails if other nodes are running, and removes those that have crashed.
 pub(crate) fn choose_port(
     repo: &Repo,
     requested: Option<u16>,
@@ -41,6 +41,7 @@ pub(crate) fn choose_port(
             running.describe()
         );
     }
+    node_control::lifecycle::remove_earlier_nodes(repo)?;
     ports::choose(repo, requested, FIRST_PORT, nodes_at)
 }
 

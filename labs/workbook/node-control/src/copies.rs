@@ -1,4 +1,4 @@
-//! Copies of all nodes, which `cluster up` and `cluster heal` make before they reconnect any.
+//! Copies of all nodes, which are made before any node is reconnected, and before any keys are deleted.
 //!
 //! A node that reconnects may synchronise, which overwrites its keys and its files. No report shows reliably
 //! which node that will be, so all are copied. Each copy is a numbered folder, with the files of each node
@@ -13,13 +13,14 @@ use std::{fs, thread};
 
 use anyhow::{Context, Result};
 use repository::repo::Repo;
-use terminal::say;
 
 use crate::discovery::section_servers::SectionServers;
 use crate::discovery::{self, pid_files};
 use crate::folders::nodes_folder;
-use crate::shell;
-use crate::topology::Plan;
+use crate::lifecycle::storage;
+use crate::output::try_say;
+use crate::topology::{Node, Plan};
+use crate::{client, process, shell};
 
 /// The folder of the copies, in the nodes' folder. Neither `down` nor new nodes touch it.
 const FOLDER: &str = "copies";
@@ -36,6 +37,28 @@ struct Source {
 
 /// The sources by their folder. The servers of a section share one.
 type Sources = BTreeMap<PathBuf, Vec<Source>>;
+
+/// Like [`copy_all`], but only if a node may have keys, so that an empty copy does not displace an older one.
+/// Whatever deletes the reader's nodes calls this first, and deletes nothing if it fails.
+pub(crate) fn copy_before_deleting(repo: &Repo) -> Result<()> {
+    if nodes(repo).iter().any(|(node, source)| may_have_keys(repo, node, source)) {
+        copy_all(repo)?;
+    }
+    Ok(())
+}
+
+fn may_have_keys(repo: &Repo, node: &Node, source: &Source) -> bool {
+    if node.watches.is_some() {
+        return false;
+    }
+    if source.pid.is_none() {
+        return storage::has_data_files(repo, node);
+    }
+
+    // A node that is loading has not counted its keys yet.
+    let info = source.port.and_then(|port| client::ask(port, "INFO").ok());
+    info.is_none_or(|info| client::keys(&info) > 0 || client::field(&info, "loading") == Some("1"))
+}
 
 /// Copies all nodes, and says where. Returns false if there are none. The caller holds the nodes' lock.
 pub(crate) fn copy_all(repo: &Repo) -> Result<bool> {
@@ -57,10 +80,32 @@ pub(crate) fn copy_all(repo: &Repo) -> Result<bool> {
     }
 
     match unsaved.is_empty() {
-        true => say!("  Copied all nodes to {shown}"),
-        false => say!("  Copied all nodes to {shown}, but only the files of {}.", unsaved.join(", ")),
+        true => try_say(&format!("  Copied all nodes to {shown}")),
+        false => {
+            try_say(&format!("  Copied all nodes to {shown}, but only the files of {}.", unsaved.join(", ")))
+        }
     }
     Ok(true)
+}
+
+/// The nodes of the plan, and those that still run although their plan is lost.
+fn nodes(repo: &Repo) -> Vec<(Node, Source)> {
+    let mut nodes = Vec::new();
+    for node in Plan::load(repo).iter().flat_map(Plan::nodes) {
+        let pid = pid_files::running(repo, &node);
+        let source = Source { name: node.name.clone(), port: Some(node.port), pid };
+        nodes.push((node, source));
+    }
+
+    for (node, server) in pid_files::orphans(repo) {
+        if !server.is_fork && nodes.iter().all(|(_, source)| source.pid != Some(server.pid)) {
+            // A node of the plan may have the same name.
+            let port = process::client_port(server.pid);
+            let name = port.map_or_else(|| node.name.clone(), |port| port.to_string());
+            nodes.push((node, Source { name, port, pid: Some(server.pid) }));
+        }
+    }
+    nodes
 }
 
 fn sources(repo: &Repo) -> Sources {
@@ -70,9 +115,8 @@ fn sources(repo: &Repo) -> Sources {
         sources.entry(folder.canonicalize().unwrap_or(folder)).or_default().push(source);
     };
 
-    for node in Plan::load(repo).iter().flat_map(Plan::nodes) {
-        let pid = pid_files::running(repo, &node);
-        add(nodes_folder(repo).join(&node.name), Source { name: node.name, port: Some(node.port), pid });
+    for (node, source) in nodes(repo) {
+        add(nodes_folder(repo).join(&node.name), source);
     }
 
     let servers = discovery::servers(repo);
@@ -100,7 +144,8 @@ fn numbers(folder: &Path) -> Vec<u64> {
 
 /// Fills a new folder, or leaves none. Returns the nodes without a snapshot, each with the reason.
 fn write(sources: &Sources, copy: &Path) -> Result<Vec<String>> {
-    fs::create_dir_all(copy)?;
+    // The copy is private, because a snapshot or a link's target may come from a private folder.
+    create_folder(copy, None)?;
 
     let results = thread::scope(|scope| {
         let spawn = |(folder, sources)| scope.spawn(move || write_folder(folder, sources, copy));
@@ -137,7 +182,8 @@ fn copy_files(from: &Path, to: &Path) -> Result<()> {
     }
 
     let Some(entries) = unless_deleted(fs::read_dir(from)).with_context(context)? else { return Ok(()) };
-    fs::create_dir_all(to).with_context(context)?;
+    let Some(original) = unless_deleted(from.metadata()).with_context(context)? else { return Ok(()) };
+    create_folder(to, Some(original.permissions())).with_context(context)?;
     for entry in entries {
         let entry = entry.with_context(context)?;
         if entry.path().is_file() || entry.file_type().is_ok_and(|kind| kind.is_dir()) {
@@ -145,6 +191,21 @@ fn copy_files(from: &Path, to: &Path) -> Result<()> {
         }
     }
     Ok(())
+}
+
+/// Creates a folder that gives other users at most the permissions of the original, or none without one. The
+/// owner gets all, to fill the folder and to remove it later.
+#[cfg(unix)]
+fn create_folder(path: &Path, original: Option<fs::Permissions>) -> io::Result<()> {
+    use std::os::unix::fs::{DirBuilderExt, PermissionsExt};
+    let mode = original.map_or(0, |permissions| permissions.mode() & 0o077) | 0o700;
+    fs::DirBuilder::new().recursive(true).mode(mode).create(path)
+}
+
+/// On Windows, a new folder inherits its parent's permissions.
+#[cfg(windows)]
+fn create_folder(path: &Path, _original: Option<fs::Permissions>) -> io::Result<()> {
+    fs::create_dir_all(path)
 }
 
 /// A running node deletes its temporary files at any moment, and a node that never ran has no folder.

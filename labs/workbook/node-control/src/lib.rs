@@ -15,6 +15,7 @@ pub mod heartbeat;
 pub mod lifecycle;
 pub mod locks;
 pub mod logs;
+mod output;
 pub mod partition;
 pub mod ports;
 pub mod process;

@@ -12,16 +12,16 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
 use repository::repo::Repo;
-use terminal::say;
 
-use crate::client;
 use crate::discovery::pid_files::{orphans, pid_path, running, write_pid_file};
 use crate::folders::{log_path, nodes_folder};
 use crate::logs::action_log;
+use crate::output::try_say;
 use crate::process::{self, Candidate, Signal, log_tail};
 use crate::programs::{Programs, mine};
 use crate::topology::{Node, Plan, watchers_and_data};
 use crate::wait::{EXIT_LIMIT, START_LIMIT, wait_until};
+use crate::{client, copies};
 
 /// The command that starts a node, with its own log and working directory.
 pub fn command(repo: &Repo, program: &Path, node: &Node) -> Result<Command> {
@@ -123,18 +123,29 @@ pub fn wait_for_discovery(repo: &Repo, programs: &Programs, nodes: &[Node]) -> R
     Ok(())
 }
 
-/// Stops all nodes, including those that were restarted meanwhile, and deletes their data. Returns the
-/// number of stopped nodes.
-pub fn down(repo: &Repo) -> usize {
+/// Copies the nodes' keys, stops all nodes, including those that were restarted meanwhile, and deletes their
+/// data. Returns the number of stopped nodes. If the copy fails, the nodes are left as they are.
+pub(crate) fn down(repo: &Repo) -> Result<usize> {
+    copies::copy_before_deleting(repo)?;
+
     let had_plan = Plan::load(repo).is_some();
-    let stopped = stop_all(repo, |line| say!("{line}"));
+    let stopped = stop_all(repo, try_say);
     if had_plan || stopped > 0 {
-        say!("  {}", storage::DELETED);
+        try_say(&format!("  {}", storage::DELETED));
     }
-    stopped
+    Ok(stopped)
 }
 
-/// Like [`down`], but passes the line about each stopped node to `report`. Errors are still printed.
+/// Like `cluster down`, for a command that is about to replace the earlier nodes. Does nothing without any.
+pub fn remove_earlier_nodes(repo: &Repo) -> Result<()> {
+    if Plan::load(repo).is_some() || !orphans(repo).is_empty() {
+        down(repo)?;
+    }
+    Ok(())
+}
+
+/// Stops all nodes and deletes their data without a copy, so they must be a drill's own, or be copied already.
+/// Passes the line about each stopped node to `report`, and prints errors.
 pub fn stop_all(repo: &Repo, report: impl Fn(&str)) -> usize {
     action_log::record(repo, "down", [""; 0]);
     let mut stopped = 0;
@@ -142,7 +153,7 @@ pub fn stop_all(repo: &Repo, report: impl Fn(&str)) -> usize {
         let result = stop(repo, node, pid, is_listening);
         match &result {
             Ok(()) => report(&format!("  stopped {} (process {pid})", node.name)),
-            Err(error) => say!("  {}: {error:#}", node.name),
+            Err(error) => try_say(&format!("  {}: {error:#}", node.name)),
         }
         stopped += usize::from(result.is_ok());
         result.is_ok()

@@ -9,9 +9,9 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use repository::repo::Repo;
-use terminal::say;
 
 use crate::folders::nodes_folder;
+use crate::output::try_say;
 use crate::wait::wait_until;
 
 const NODES: &str = "nodes.lock";
@@ -60,7 +60,7 @@ fn try_acquire(file: &File) -> bool {
 fn acquire(file: File, activity: &str) -> File {
     const NOTICEABLE: Duration = Duration::from_millis(500);
     if !wait_until(NOTICEABLE, || try_acquire(&file)) {
-        say!("  Waiting for another `cargo workbook` command, which is {activity} …");
+        try_say(&format!("  Waiting for another `cargo workbook` command, which is {activity} …"));
         let _ = file.lock();
     }
     file

@@ -89,6 +89,18 @@ fn the_servers_of_a_section_are_copied_although_they_share_a_snapshot_file() {
 
 #[test]
 #[ignore = "uses the book's ports"]
+fn a_copy_is_private_and_its_folders_keep_their_permissions() {
+    // The new snapshot lies beside the folder's copy, and has the same keys.
+    let script = "
+        umask 022; mkdir -p target/scratch-1/{group,open}; cd target/scratch-1; chmod 700 .; chmod 750 group
+        ha-server --port 7100 > log & await OK ha-cli -p 7100 SET key secret
+        cargo workbook cluster copy; cd ../cluster/copies/1; grep -q secret 7100.rdb
+        echo modes: $(stat -c %a . scratch-1 scratch-1/{group,open})";
+    expect(script, &["modes: 700 700 750 755"]);
+}
+
+#[test]
+#[ignore = "uses the book's ports"]
 fn heal_copies_first_and_accepts_a_replica_that_replies_masterdown() {
     let script = format!(
         "{PAIR}; ha-cli -p 7001 CONFIG SET replica-serve-stale-data no

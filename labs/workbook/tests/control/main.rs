@@ -9,6 +9,7 @@ mod advice;
 mod build_ahead;
 mod cluster;
 mod copies;
+mod deletion;
 mod discovery;
 mod drill;
 mod log;

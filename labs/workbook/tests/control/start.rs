@@ -76,14 +76,15 @@ fn the_book_is_served_if_the_nodes_cannot_be_built_or_started() {
 
 #[test]
 #[ignore = "uses the book's ports"]
-fn a_second_start_says_how_to_resume_a_suspended_one() {
+fn a_second_start_says_how_to_resume_suspended_nodes() {
+    // Ctrl-Z does not reach the nodes of `start`, so `fg` would not resume them.
     let script = format!(
         "{START}
          kill -STOP $start $(cat target/cluster/*.pid)
          cargo workbook start --book-port 7098 > second.log 2>&1 & await 'Ctrl-C stops' cat second.log
-         cat second.log"
+         eval \"$(grep 'kill -CONT' second.log)\"; cat second.log; ha-cli -p 7000 PING"
     );
-    assert!(!Workbook::new().expect(&script, &["Ctrl-Z", ": fg"]).contains("keep using"));
+    assert!(!Workbook::new().expect(&script, &["are suspended", "PONG"]).contains("keep using"));
 }
 
 #[test]

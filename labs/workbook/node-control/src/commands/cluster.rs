@@ -16,7 +16,7 @@ pub(crate) use self::options::UpOptions;
 use crate::discovery::pid_files::is_running;
 use crate::discovery::section_servers::SectionServers;
 use crate::folders::{CLIENTS_FOLDER, EXPERIMENTS_FOLDER, nodes_folder};
-use crate::lifecycle::{down, forget_logs, start, storage, wait_for_discovery};
+use crate::lifecycle::{down, forget_logs, start, stop_all, storage, wait_for_discovery};
 use crate::logs::{self, action_log};
 use crate::process::{self, Signal};
 use crate::programs::{self, Programs};
@@ -50,17 +50,20 @@ pub fn run(repo: &Repo, task: &Task) -> Result<()> {
                 None => restart::named(repo, names),
             }
         }
-        Task::Down { after_input } => {
-            if *after_input {
-                end_of_input();
-            }
+        // The clean-up after a drill stops only the drill's nodes, which hold only the drill's keys.
+        Task::Down { after_input: true } => {
+            end_of_input();
             let _lock = locks::nodes(repo)?;
-            let plan = Plan::load(repo).filter(|_| !after_input);
-            let stopped = stop_drill_processes(repo) + down(repo);
-            // The clean-up after a drill stops only the drill's nodes.
+            stop_drill_processes(repo);
+            stop_all(repo, |_| ());
+            Ok(())
+        }
+        Task::Down { after_input: false } => {
+            let _lock = locks::nodes(repo)?;
+            let plan = Plan::load(repo);
+            let stopped = down(repo)? + stop_drill_processes(repo);
             #[cfg(unix)]
-            let stopped =
-                stopped + if *after_input { 0 } else { crate::discovery::scratch_servers::stop(repo)? };
+            let stopped = stopped + crate::discovery::scratch_servers::stop(repo)?;
             if stopped == 0 {
                 say!("  {}", discovery::NOTHING_RUNS);
             }

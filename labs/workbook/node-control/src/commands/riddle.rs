@@ -13,7 +13,7 @@ use crate::discovery::pid_files;
 use crate::topology::riddle::{Riddle, candidates, latest_path};
 use crate::topology::without::{Missing, Without, plain};
 use crate::topology::{FIRST_PORT, Plan, Shape, first_port};
-use crate::{lifecycle, locks, ports};
+use crate::{copies, lifecycle, locks, ports};
 
 /// The options of `riddle`.
 #[derive(Args)]
@@ -90,13 +90,13 @@ fn start(repo: &Repo, riddle: Riddle, requested: Option<u16>) -> Result<u16> {
     let mut preferred = FIRST_PORT;
     match Plan::load(repo) {
         Some(earlier) if is_riddle(&earlier) => {
-            lifecycle::down(repo);
+            lifecycle::down(repo)?;
             preferred = earlier.port;
         }
         Some(other) if pid_files::is_running(repo, &other) => {
             bail!("{} is running. Stop it first: cargo workbook cluster down", other.describe())
         }
-        _ => {}
+        _ => copies::copy_before_deleting(repo)?,
     }
     let shape = Shape::of_chapter(riddle.chapter);
     let nodes_at = |port| Plan { shape, port, ..Plan::default() }.nodes();

@@ -21,7 +21,7 @@ use crate::folders::SCRATCH_PREFIX;
 use crate::lifecycle::{self, storage};
 use crate::logs::action_log;
 use crate::topology::{Node, Plan, Shape};
-use crate::{locks, ports, process, programs, shell, status};
+use crate::{copies, locks, ports, process, programs, shell, status};
 
 /// Prints the commands for the shell. `section` names a group of blocks, whose set-up is run first. With
 /// `keep`, the commands only set PATH, and nothing is stopped.
@@ -56,6 +56,7 @@ fn prepare(repo: &Repo, group: Option<&Group>, keep: bool) -> Result<String> {
         print!("{}", status::scratch_folders(repo, &discovery::servers(repo)));
         return Ok(export);
     }
+    copies::copy_before_deleting(repo)?;
     scratch_servers::stop(repo)?;
     stop_nodes(repo);
     check_ports(repo, group)?;

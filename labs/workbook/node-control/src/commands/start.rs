@@ -5,6 +5,9 @@
 //! No process is left behind. A node exits when the pipe to its standard input closes
 //! (`HA_EXIT_WITH_PARENT`), and the operating system closes the pipe even if this process is killed. The
 //! book's server has no such setting, so it runs under [`supervise`], which stops it when the pipe closes.
+//!
+//! A terminal sends Ctrl-C, and the news that it is closed, to a whole process group. The nodes have groups of
+//! their own, so that they are still running when this process copies their keys.
 
 use std::env;
 use std::fs::{self, File};
@@ -25,13 +28,14 @@ use crate::discovery::section_servers::SectionServers;
 use crate::discovery::{self, pid_files};
 use crate::folders::{log_path, nodes_folder};
 use crate::lifecycle::{self, command, storage, wait_until_ready};
-use crate::process::{EXIT_WITH_PARENT, log_tail};
+use crate::output::try_say;
+use crate::process::{self, EXIT_WITH_PARENT, log_tail};
 use crate::programs::book_server::{self, BookServer, ENGLISH};
 use crate::programs::{self, Programs};
 use crate::status::advice;
 use crate::topology::{Node, Plan, Shape};
 use crate::wait::{EXIT_LIMIT, send_at_end_of_input, wait_until};
-use crate::{locks, ports};
+use crate::{client, copies, locks, ports};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
@@ -106,20 +110,41 @@ pub fn start(repo: &Repo, options: &Options) -> Result<()> {
     let served = serve(repo, &plan, &book, lock, &mut processes, &mut has_nodes, &stopped);
     let was_stopped = served.is_ok() || stopped.try_recv().is_ok();
     if was_stopped {
-        say!("\n  Stopping {}the book.", if has_nodes { "the nodes and " } else { "" });
+        try_say(&format!("\n  Stopping {}the book.", if has_nodes { "the nodes and " } else { "" }));
+    }
+    // If our nodes never ran, all nodes belong to another command.
+    if has_nodes {
+        stop_nodes(repo, &mut processes)?;
     }
     drop(processes);
-    // Also stop the nodes that `cluster up` has started meanwhile. If ours never ran, however, all nodes
-    // belong to another command. A drill stops its own.
-    if has_nodes && !locks::is_drill_running(repo) {
-        lifecycle::down(repo);
-    }
     // The reader may be in the middle of a section in another terminal.
     if !discovery::servers(repo).is_empty() {
         say!("  Servers are still running in a scratch folder. To stop them: cargo workbook cluster down");
     }
     // Ignore errors caused by Ctrl-C during a build or a start.
     if was_stopped { Ok(()) } else { served }
+}
+
+/// Does what `cluster down` does, also to the nodes that `cluster up` has started meanwhile.
+fn stop_nodes(repo: &Repo, processes: &mut Processes) -> Result<()> {
+    let _lock = locks::nodes(repo)?;
+    // A drill that has replaced our nodes stops its own.
+    let has_own_nodes = processes.0.iter_mut().any(|process| process.is_node && !process.has_exited());
+    if locks::is_drill_running(repo) && !has_own_nodes {
+        return Ok(());
+    }
+
+    let Err(error) = lifecycle::down(repo) else { return Ok(()) };
+    // Our nodes exit with this process, so a node without an AOF would lose its keys.
+    let nodes = Plan::load(repo).iter().flat_map(Plan::nodes).collect::<Vec<_>>();
+    for node in nodes.iter().filter(|node| node.watches.is_none() && pid_files::running(repo, node).is_some())
+    {
+        if let Err(error) = client::request(node.port, &["SAVE"]).and_then(client::Reply::into_text) {
+            try_say(&format!("  {} has not saved its keys: {error:#}", node.name));
+        }
+    }
+    try_say("  The nodes' files are kept. To restart the nodes with them: cargo workbook cluster up");
+    Err(error)
 }
 
 /// Serves the book first, so that there is something to read while the nodes are built. Sets `has_nodes` when
@@ -149,7 +174,7 @@ fn serve(
             build_ahead = BuildAhead::start(repo);
             greet(repo, plan, book, build_ahead.is_some());
         }
-        // Ctrl-C also ends the build and the nodes, perhaps before our handler has run.
+        // Ctrl-C also ends the build and `ha-cli`, perhaps before our handler has run.
         Err(_) if stopped.recv_timeout(POLL_INTERVAL).is_ok() => return Ok(()),
         Err(error) => greet_without_nodes(plan, book, &error),
     }
@@ -196,6 +221,7 @@ fn start_nodes(repo: &Repo, plan: &Plan) -> Result<Processes> {
     let programs = Programs::make(repo, &Vec::from_iter(&nodes))?;
     say!("  Starting {} nodes …", nodes.len());
     // An earlier run may have left files behind if it was killed.
+    copies::copy_before_deleting(repo)?;
     storage::start_afresh(repo, &Vec::from_iter(&nodes));
     // Save the plan, so that the other commands find these nodes.
     plan.save(repo)?;
@@ -213,7 +239,10 @@ fn spawn_nodes(repo: &Repo, programs: &Programs, nodes: &[Node]) -> Result<Proce
     let mut processes = Processes::default();
     for node in nodes {
         let program = programs.of(node)?;
-        let child = command(repo, program, node)?
+        let mut command = command(repo, program, node)?;
+        #[cfg(unix)]
+        std::os::unix::process::CommandExt::process_group(&mut command, 0);
+        let child = process::detach(&mut command)
             .env(EXIT_WITH_PARENT, "1")
             .stdin(Stdio::piped())
             .spawn()
@@ -319,7 +348,7 @@ fn greet(repo: &Repo, plan: &Plan, book: &BookServer, builds_ahead: bool) {
         );
     }
     say!(
-        "  Logs are in {}. Ctrl-C stops the book and these nodes, and deletes their data.",
+        "  Logs are in {}. Ctrl-C stops the book and these nodes, and first copies their keys, if any.",
         nodes_folder(repo).display()
     );
 }

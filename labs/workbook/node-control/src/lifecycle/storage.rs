@@ -51,6 +51,12 @@ pub(crate) fn configured_master(repo: &Repo, node: &Node) -> Option<u16> {
     text.lines().rev().find_map(|line| line.strip_prefix("replicaof "))?.rsplit(' ').next()?.parse().ok()
 }
 
+/// Whether the node has a snapshot or an AOF.
+pub(crate) fn has_data_files(repo: &Repo, node: &Node) -> bool {
+    let directory = nodes_folder(repo).join(&node.name);
+    [SNAPSHOT_FILE, AOF_FOLDER].iter().any(|name| directory.join(name).exists())
+}
+
 /// Deletes a node's persistent files, so that it next starts without the old configuration and keys.
 pub fn delete(repo: &Repo, node: &Node) {
     let directory = nodes_folder(repo).join(&node.name);
@@ -60,7 +66,8 @@ pub fn delete(repo: &Repo, node: &Node) {
     let _ = fs::remove_dir_all(directory.join(AOF_FOLDER));
 }
 
-/// Deletes what earlier nodes have left behind, before a new plan is saved and its `nodes` start.
+/// Deletes what earlier nodes have left behind, before a new plan is saved and its `nodes` start. The caller
+/// has copied it.
 pub(crate) fn start_afresh(repo: &Repo, nodes: &[&Node]) {
     if let Some(earlier) = Plan::load(repo) {
         earlier.nodes().iter().for_each(|node| delete(repo, node));

@@ -55,6 +55,13 @@ pub(crate) fn server_in(folder: &Path, port: u16) -> Option<u32> {
     listeners.find(|(own, server)| *own == port && !is_fork(server, &servers)).map(|(_, server)| server.id())
 }
 
+/// A server's lowest port, because the cluster bus has a higher one.
+pub(crate) fn client_port(pid: u32) -> Option<u16> {
+    let mut servers = processes::running();
+    servers.retain(|process| process.id() == pid);
+    processes::ports_of(&servers).first().map(|(port, _)| *port)
+}
+
 /// Whether one of this user's processes has exited. `None` on a system that does not tell.
 pub(crate) fn has_exited(pid: u32) -> Option<bool> {
     Some(processes::working_directory(pid).is_none())
@@ -64,9 +71,10 @@ pub(crate) fn is_suspended(pid: u32) -> bool {
     processes::running().iter().any(|process| process.id() == pid && process.is_suspended)
 }
 
-/// Ctrl-Z suspends `start` together with its nodes, whereas `kill -STOP` leaves a node's parent running.
-pub(crate) fn is_parent_suspended(pid: u32) -> bool {
+/// Whether the process is part of a job that Ctrl-Z has suspended, such as a drill with its nodes. `kill -STOP`
+/// leaves a node's parent running.
+pub(crate) fn is_job_suspended(pid: u32) -> bool {
     let all = processes::running();
-    let parent = all.iter().find(|process| process.id() == pid).and_then(|process| process.parent);
-    all.iter().any(|process| Some(process.pid) == parent && process.is_suspended)
+    let Some(child) = all.iter().find(|process| process.id() == pid) else { return false };
+    all.iter().any(|one| Some(one.pid) == child.parent && one.group == child.group && one.is_suspended)
 }

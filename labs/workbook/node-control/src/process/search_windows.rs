@@ -20,6 +20,10 @@ pub(crate) fn server_in(_folder: &Path, _port: u16) -> Option<u32> {
     None
 }
 
+pub(crate) fn client_port(_pid: u32) -> Option<u16> {
+    None
+}
+
 pub(crate) fn has_exited(_pid: u32) -> Option<bool> {
     None
 }
@@ -28,6 +32,6 @@ pub(crate) fn is_suspended(_pid: u32) -> bool {
     false
 }
 
-pub(crate) fn is_parent_suspended(_pid: u32) -> bool {
+pub(crate) fn is_job_suspended(_pid: u32) -> bool {
     false
 }

@@ -213,7 +213,7 @@ fn resume_silent(nodes: &[NodeStatus]) -> Option<String> {
 pub(crate) fn resume<'a>(nodes: impl IntoIterator<Item = (&'a str, u32)>) -> Option<String> {
     let (names, pids): (Vec<_>, Vec<_>) =
         nodes.into_iter().filter(|(_, pid)| process::is_suspended(*pid)).unzip();
-    if process::is_parent_suspended(*pids.first()?) {
+    if process::is_job_suspended(*pids.first()?) {
         return Some("Ctrl-Z has suspended the nodes. To resume them, type in that terminal: fg".into());
     }
     let (verb, pronoun) = if names.len() == 1 { ("is", "it") } else { ("are", "them") };

@@ -47,6 +47,8 @@ pub enum Task {
     },
     /// Stop the nodes and delete their data; also stop the servers in scratch folders
     ///
+    /// If the nodes have keys, this first copies them: see `cluster copy --help`.
+    ///
     /// The nodes' logs, their copies, and all files in scratch folders are kept.
     Down {
         /// Wait until standard input closes first (used to clean up after a drill that is killed)
@@ -100,12 +102,12 @@ pub enum Task {
         #[command(flatten)]
         then: WatchOption,
     },
-    /// Copy the keys and files of all nodes, as `up` and `heal` do first
+    /// Copy the keys and files of all nodes, as `up`, `heal` and `down` do first
     ///
     /// Each copy is a numbered folder in target/cluster/copies. The last five are kept, also after `down`.
     /// A copy has each node's files (`master/`, or a section's whole scratch folder), and a new snapshot of
     /// each running data node (`master.rdb`, `7100.rdb`). If a node is down, is suspended or refuses to save,
-    /// the copy has only its files, and the output names it.
+    /// the copy has only its files, and the output names it. Only you can read a copy.
     ///
     /// To fetch keys from a copy: the book, runbooks.html#fetch-keys
     Copy,
