@@ -16,6 +16,8 @@
     /** These sections mention many subjects that others explain. */
     const SECONDARY = /^(syllabus|glossary|usage|mistakes|understood|workshop|differences|ch12-|cheat-sheet)|#(your-|extras|check-your|further-reading)/;
     const SECONDARY_WEIGHT = 0.5;
+    /** The weight of a troubleshooting entry if the query describes a symptom. */
+    const SYMPTOM_WEIGHT = 1.7;
     /** No question is longer. A pasted log may be, and `pasted.js` reads all of it. */
     const MAX_QUERY = 500;
 
@@ -81,7 +83,7 @@
 
         return wholeQuery => {
             const query = wholeQuery.slice(0, MAX_QUERY);
-            const { stated, implied } = parse(query);
+            const { stated, implied, isSymptom } = parse(query);
             /** @type {Map<string, { term: Term, scores: number[] }>} */
             const unique = new Map();
             const add = (/** @type {Match[]} */ matches, /** @type {number} */ weight) => matches.map(match => {
@@ -108,6 +110,7 @@
                 if (asked.length > 1 && text.includes(phrase)) score *= asked.length;
                 const isWanted = heading === phrase || subjects.some(({ term }) => term.urls.includes(url));
                 if (SECONDARY.test(url) && !isWanted) score *= SECONDARY_WEIGHT;
+                if (isSymptom && url.startsWith("troubleshooting") && !url.endsWith("#troubleshooting")) score *= SYMPTOM_WEIGHT;
                 return { ref, doc, score, words: (asked.some(isHere) ? asked : terms).filter(isHere).flatMap(({ term }) => term.names) };
             });
             return scored.sort((one, other) => other.score - one.score);

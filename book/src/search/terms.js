@@ -8,7 +8,7 @@
  * @property {string[]} urls The sections that explain it.
  */
 /** @typedef {{ term: Term, parts: Match[] }} Match A term in a query. "replica lag" has two parts. */
-/** @typedef {(query: string) => { stated: Match[], implied: Match[] }} Parser */
+/** @typedef {(query: string) => { stated: Match[], implied: Match[], isSymptom: boolean }} Parser */
 /** @typedef {{ normalise(text: string): string, parser(subjects: Subject[]): Parser }} Terms */
 
 {
@@ -25,6 +25,12 @@
     `.trim().split(/\s+/));
     /** These stop words change the subject, as in "read-only". */
     const KEPT = new Set(["only", "off"]);
+    /** `host:port`, an IP address or a time. Those of a pasted error would match any example in the book. */
+    const ADDRESS = /\b(?:[a-z\d.-]*:\d{4,5}\b|\d+(?:\.\d+){3}\b|\d\d:\d\d:[\d.]+)/gi;
+    /** Each of these words, or another of its names, says that something is wrong. */
+    const TROUBLE = ["not", "down", "stuck", "error", "fail", "refused", "timeout", "repeatedly", "lost"];
+    /** Such a question is about how Redis works, even if it names a failure. */
+    const STUDY = /\b(?:what (?:happens|if)|how (?:does|is|are)|why not)\b|原理|机制|会怎|为什么不用/i;
 
     const { stemmer, stopWordFilter } = Reflect.get(globalThis, "elasticlunr");
     const segmenter = Intl.Segmenter && new Intl.Segmenter("zh", { granularity: "word" });
@@ -88,15 +94,21 @@
         };
         const compounds = names.map(({ term, tokens }) => ({ term, parts: partsOf(tokens) })).filter(({ parts }) => parts.length > 0);
 
+        const isTrouble = (/** @type {Term} */ { patterns, urls }) =>
+            urls[0]?.startsWith("troubleshooting") || TROUBLE.some(word => patterns.includes(normalise(word)));
+
         return query => {
-            const stated = split(tokensOf(query), longestName);
+            const tokens = tokensOf(query.replace(ADDRESS, " "));
+            const stated = split(tokens, longestName);
             const sources = new Map(stated.flatMap(match => termsIn([match]).map(term => [term.patterns[0], match])));
             // "How many sentinels" has all parts of "number of sentinels".
             const implied = compounds.filter(({ parts }) => {
                 const used = new Set(parts.map(({ term }) => sources.get(term.patterns[0])));
                 return used.size > 1 && !used.has(undefined);
             });
-            return { stated, implied };
+            // One word alone, such as `FAIL`, names a subject.
+            const isSymptom = tokens.length > 1 && !STUDY.test(query) && [...stated, ...implied].some(({ term }) => isTrouble(term));
+            return { stated, implied, isSymptom };
         };
     };
 

@@ -102,6 +102,7 @@
         "a-name-and-a-number": ["运行ID"],
         "why-16384": ["为什么是16384个槽"],
         "who-leads": ["How many sentinels do I need", "需要几个哨兵？"],
+        "from-doubt-to-certainty": ["FAIL"],
         "the-backlog": ["What is the backlog?", "backlog zxqv"],
     };
     const NONSENSE = ["asdfgh qwerty", "how do I bake a cake", "红烧肉怎么做", "(.*[\\", "__zxqv__"];
@@ -117,6 +118,35 @@
         return wrong;
     };
 
+    /** Errors of client libraries, and symptoms in a reader's own words, by the entry that must be among the first three results. */
+    const SYMPTOMS = {
+        "denied": [
+            "connect ECONNREFUSED 127.0.0.1:6379",
+            "dial tcp 10.0.0.1:6379: connect: connection refused",
+            "Error 111 connecting to redis-0.redis.svc.cluster.local:6379. Connection refused.",
+            "connect ECONNREFUSED ::1:6379",
+            "连不上 Redis",
+        ],
+        "clusterdown": ["cluster is down", "cluster unavailable", "集群不可用", "集群挂了"],
+        "no-failover": ["哨兵不切换", "sentinel won't fail over", "主库挂了哨兵没有切换"],
+        "latency": ["redis is slow", "Redis 很慢"],
+        "oom": ["out of memory", "内存满了"],
+    };
+
+    /** Describes each symptom whose entry is not among the first three results. */
+    const symptomMisses = async () => {
+        const wrong = [];
+        for (const [id, queries] of Object.entries(SYMPTOMS)) {
+            for (const query of queries) {
+                await firstHit(query);
+                const hits = [...document.querySelectorAll("#mdbook-searchresults a")];
+                const rank = hits.findIndex(hit => hit.pathname === location.pathname && hit.hash === `#${id}`) + 1;
+                if (rank < 1 || rank > 3) wrong.push(`${query}: #${id} is ${rank ? `result ${rank}` : "not listed"}`);
+            }
+        }
+        return wrong;
+    };
+
     /** @type {(key: KeyboardEventInit) => boolean} Presses a key in the search bar. True if the search acts on it. */
     const actsOn = key => {
         const bar = document.getElementById("mdbook-searchbar");
@@ -124,5 +154,5 @@
         return !bar.dispatchEvent(new KeyboardEvent("keydown", { ...key, bubbles: true, cancelable: true }));
     };
 
-    Object.assign(window, { firstHit, pasted, misses, subjectMisses, actsOn });
+    Object.assign(window, { firstHit, pasted, misses, subjectMisses, symptomMisses, actsOn });
 }

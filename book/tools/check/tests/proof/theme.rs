@@ -67,6 +67,7 @@ fn the_search_finds_the_entry_of_a_pasted_error_first() {
         reader.value(concat!(include_str!("search.js"), "null"));
         reader.holds("pasted().length > 100");
         assert_eq!(reader.value("misses()"), json!([]));
+        assert_eq!(reader.value("symptomMisses()"), json!([]), "{language}");
         // A subject still leads to its chapter.
         assert_eq!(reader.value("firstHit('PSYNC2').then(hit => hit.includes('/ch03-'))"), true);
         reader.assert_no_errors();
