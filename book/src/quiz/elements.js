@@ -107,6 +107,7 @@ if (!customElements.get("ha-quiz")) {
             const left = this.round.filter(question => haQuiz.priority(storage.record(question), now()) !== haQuiz.RECENT);
             if (!this.isMixed && left.length > 0) this.round = left;
             this.rightAnswers = 0;
+            this.uncounted = 0;
             this.ask(0);
         }
 
@@ -128,6 +129,7 @@ if (!customElements.get("ha-quiz")) {
                 const isRight = chosen === question.answer;
                 this.rightAnswers += Number(isRight);
                 storage.setRecord(question, haQuiz.answered(storage.record(question), isRight, now()));
+                this.uncounted += Number(isRight && !storage.isRight(question));
                 controls.mark(chosen);
                 feedback.append(...this.explanation(question, chosen));
                 submit.textContent = isLast ? t("Finish" /* A button. */) : t("Next question");
@@ -155,10 +157,12 @@ if (!customElements.get("ha-quiz")) {
         }
 
         finish() {
-            const score = t("{right} of {all} right.", { right: this.rightAnswers, all: this.round.length });
+            const score = t("This round: {right} of {all} right.", { right: this.rightAnswers, all: this.round.length });
+            const count = this.uncounted;
+            const early = count > 0 && t("{count} of these answers cannot count yet, because you missed the same question less than an hour ago.", { count });
             const later = this.rightAnswers < this.round.length && t("The questions that you missed will come back later.");
             const overview = tParts("See {link}.", { link: link(t("what you have understood" /* A link to the page of that name. */), "understood.html") });
-            const result = element("p", { tabIndex: -1 }, element("strong", {}, score), gap(score), later && later + gap(later), overview);
+            const result = element("p", { tabIndex: -1 }, element("strong", {}, score), gap(score), early && early + gap(early), later && later + gap(later), overview);
             this.body.replaceChildren(result, ...this.invitation(t("Another round")));
             result.focus();
         }

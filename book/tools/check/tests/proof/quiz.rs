@@ -44,6 +44,7 @@ fn the_quiz_works_in_a_browser() {
     the_review_rules_match_the_terminal_quiz(reader);
     a_score_appears_only_after_an_attempt(reader);
     trying_every_choice_earns_nothing(reader);
+    the_score_of_a_round_says_why_it_differs_from_the_total(reader);
     a_mixed_round_begins_with_its_chapter_and_repeats_only_attempted_ones(reader);
     a_mixed_round_has_ten_questions_and_repeats_missed_ones(reader);
     the_overview_counts_promises(reader);
@@ -67,6 +68,29 @@ fn questions_appear_in_chapters_but_not_in_print_or_search() {
         let text = questions[0].situation.split(['`', '\'', '"']).max_by_key(|part| part.len()).unwrap();
         assert!(!whole.contains(text) && !index.contains(text), "{text}");
     }
+}
+
+/// A section that goes on below a prediction usually tells what happened, so a fold must come first.
+#[test]
+fn a_prediction_is_followed_by_a_fold_or_by_the_next_section() {
+    /// The text below these scenes is about something else.
+    const NO_OUTCOME_BELOW: [&str; 1] = ["lost-write"];
+    let mut unfolded = Vec::new();
+    for file in book_check::files(&Workspace::find().unwrap().src(), "*.md") {
+        let page = fs::read_to_string(&file).unwrap();
+        let boxes = page.split("> [!TIP]\n").skip(1).filter_map(|rest| rest.split_once("\n\n"));
+        let scenes = page.split("```play\n").skip(1).filter_map(|rest| rest.split_once("\n```\n"));
+        for (prediction, below) in boxes.chain(scenes.filter(|(scene, _)| scene.contains("\nguesses ="))) {
+            let title = prediction.lines().next().unwrap();
+            let next = below.lines().find(|line| !line.is_empty() && !line.starts_with("<span id="));
+            let is_hidden = prediction.contains("<details>")
+                || next.is_none_or(|line| line.starts_with('#') || line == "<details class=\"outcome\">");
+            if !is_hidden && !NO_OUTCOME_BELOW.iter().any(|name| title == format!("scene = {name:?}")) {
+                unfolded.push(format!("{}: {title}", file.display()));
+            }
+        }
+    }
+    assert_eq!(unfolded, [""; 0]);
 }
 
 fn by_keyboard_with_a_screen_reader(reader: &mut Reader) {
@@ -146,6 +170,20 @@ fn trying_every_choice_earns_nothing(reader: &mut Reader) {
     reader.holds("play(false); play(true); rightAnswers() === 0");
     reader.holds("anHourPasses(); play(true).length === rightAnswers() && rightAnswers() >= 3");
     reader.holds("part('.quiz-count').textContent.endsWith('Repeat 4 on a later day.')");
+}
+
+fn the_score_of_a_round_says_why_it_differs_from_the_total(reader: &mut Reader) {
+    const RESULT: &str = "part('.quiz-body p').textContent";
+    begin(reader, 800);
+    reader.value("unfold().then(() => { answer(false); part('button').click(); play(true); })");
+    reader.holds(&format!("!{RESULT}.includes('cannot count')"));
+    let all = reader.value("play(true).length").as_u64().expect("a number");
+    assert_eq!(reader.value("rightAnswers()"), all - 1);
+    reader.shows(RESULT, &format!("This round: {all} of {all} right. 1 of these answers cannot count yet"));
+    // An hour later, the round has only the missed question.
+    reader.value("anHourPasses(); play(true)");
+    assert_eq!(reader.value("rightAnswers()"), all);
+    reader.shows(RESULT, "This round: 1 of 1 right. See");
 }
 
 fn a_mixed_round_begins_with_its_chapter_and_repeats_only_attempted_ones(reader: &mut Reader) {
