@@ -12,6 +12,7 @@ mod generated_pages;
 mod guide_links;
 mod html;
 mod pairwise;
+mod parameters;
 mod quoted_errors;
 mod rendered;
 mod session_library;
@@ -45,7 +46,8 @@ pub enum Part {
     /// The chapters build, and mdBook logs neither warning nor error.
     Chapters,
     /// Every link and fragment resolves, nothing is loaded from the network, and all languages have the same
-    /// sections. The README links to no page's source that is a template.
+    /// sections. The README links to no page's source that is a template. A parameter links only to sections
+    /// that name it.
     Links,
     /// Every exercise names a section that exists, and has a time estimate. Typed totals match the estimates.
     Exercises,
@@ -136,6 +138,7 @@ pub fn run(workspace: &Workspace, options: &Options) -> Vec<Problem> {
             Part::Links => [
                 rendered::check_links(workspace, &pages),
                 guide_links::check(workspace, &pages),
+                parameters::check(workspace, &pages),
                 translations::check_pages(workspace, &pages),
             ]
             .concat(),

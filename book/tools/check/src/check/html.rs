@@ -21,6 +21,16 @@ pub(super) struct Page {
     pub(super) elements: Vec<String>,
     /// The number of unexpanded directives (`{{#`) in the page's text.
     pub(super) directives: usize,
+    sections: Vec<Section>,
+}
+
+/// A heading, and what follows it up to the next heading of any level.
+#[derive(Debug)]
+struct Section {
+    id: Option<String>,
+    level: u8,
+    /// The text of its heading, inline code, listings and sessions.
+    terms: String,
 }
 
 #[derive(Debug)]
@@ -120,6 +130,14 @@ impl Pages {
 }
 
 impl Page {
+    /// The headings and code of the section with this ID and its subsections. Empty if no heading has the ID.
+    pub(super) fn terms_in(&self, id: &str) -> String {
+        let mut sections = self.sections.iter().skip_while(|section| section.id.as_deref() != Some(id));
+        let Some(first) = sections.next() else { return String::new() };
+        let subsections = sections.take_while(|section| section.level > first.level);
+        subsections.fold(first.terms.clone(), |terms, section| terms + &section.terms)
+    }
+
     fn parse(text: &str) -> Page {
         let input = BufferQueue::default();
         input.push_back(StrTendril::from(text));
@@ -139,6 +157,7 @@ struct Reader {
     page: RefCell<Page>,
     text: RefCell<String>,
     in_script: Cell<bool>,
+    in_term: Cell<bool>,
 }
 
 impl TokenSink for Reader {
@@ -147,7 +166,10 @@ impl TokenSink for Reader {
     fn process_token(&self, token: Token, line: u64) -> TokenSinkResult<()> {
         match token {
             Token::TagToken(tag) => return self.tag(&tag, line as usize),
-            Token::CharacterTokens(text) if !self.in_script.get() => self.text.borrow_mut().push_str(&text),
+            Token::CharacterTokens(text) if !self.in_script.get() => {
+                self.text.borrow_mut().push_str(&text);
+                self.push_terms(&text);
+            }
             _ => {}
         }
         TokenSinkResult::Continue
@@ -155,6 +177,15 @@ impl TokenSink for Reader {
 }
 
 impl Reader {
+    /// Adds `text` to the current section, if it is code or a heading.
+    fn push_terms(&self, text: &str) {
+        if self.in_term.get()
+            && let Some(section) = self.page.borrow_mut().sections.last_mut()
+        {
+            section.terms.push_str(text);
+        }
+    }
+
     fn tag(&self, tag: &Tag, line: usize) -> TokenSinkResult<()> {
         let raw = match &*tag.name {
             "script" => Some(RawKind::ScriptData),
@@ -162,10 +193,23 @@ impl Reader {
             _ => None,
         };
         self.in_script.set(raw.is_some() && tag.kind == TagKind::StartTag);
+        let level = tag.name.strip_prefix('h').and_then(|level| level.parse().ok());
+        if level.is_some() || matches!(&*tag.name, "code" | "pre") {
+            self.push_terms("\n");
+            self.in_term.set(tag.kind == TagKind::StartTag);
+        }
         if tag.kind == TagKind::EndTag {
             return TokenSinkResult::Continue;
         }
         let mut page = self.page.borrow_mut();
+        if let Some(level) = level {
+            let id = tag.attrs.iter().find(|attribute| &*attribute.name.local == "id");
+            page.sections.push(Section {
+                id: id.map(|id| id.value.to_string()),
+                level,
+                terms: String::new(),
+            });
+        }
         page.elements.extend(tag.name.starts_with("ha-").then(|| tag.name.to_string()));
         for attribute in &tag.attrs {
             let value = attribute.value.to_string();

@@ -60,6 +60,37 @@ fn chapter_errors_have_line_numbers() {
 }
 
 #[test]
+fn a_parameter_links_only_to_a_section_that_names_it() {
+    let book = SmallBook::new(
+        "# A\n\n## Memory\n\nWe save `maxmemory-policy`.\n\n### Sentinel\n\n`parallel-syncs`\n\n## Files and appendfsync {#files}\n\n```text\nha-server --dir data\n```\n",
+    );
+    book.write("book/src/SUMMARY.md", "# Summary\n\n- [A](a.md)\n- [Parameters](parameters.md)\n");
+    let check = |parameter: &str, target: &str| {
+        let rows = format!("| `hz` | |\n| {parameter} | `maxmemory-policy`: [1]({target}) |");
+        let page = format!("# P\n\n| parameter | section |\n|---|---|\n{rows}\n\n[A](a.md)\n");
+        book.write("book/src/parameters.md", &page);
+        book.check(&[Part::Links])
+    };
+    for (parameter, target) in [
+        ("`maxmemory-policy noeviction`", "a.md#memory"),
+        ("`sentinel parallel-syncs`", "a.md#memory"),
+        ("`dbfilename`, `dir`", "a.md#files"),
+        ("`appendfsync`", "a.md#files"),
+    ] {
+        assert_eq!(check(parameter, target), Vec::<String>::new());
+    }
+    for (parameter, target) in [
+        ("`maxmemory`", "a.md#memory"),
+        ("`save`", "a.md#memory"),
+        ("`dir`", "a.md#memory"),
+        ("`maxmemory-policy`", "a.md#sentinel"),
+        ("`dir`", "a.md"),
+    ] {
+        one(&check(parameter, target), "book/src/parameters.md:6: ", &format!("that names {parameter}"));
+    }
+}
+
+#[test]
 fn mdbook_warnings_are_reported() {
     // mdBook 0.5 only logs a warning for an unclosed HTML tag.
     let book = SmallBook::new("# A\n\n<div>\n\ntext\n");
