@@ -1,4 +1,5 @@
-// What mdBook's page lacks for keyboards and screen readers, links into folds, the size of listings, and a note for Firefox.
+// What mdBook's page lacks for keyboards and screen readers, links into folds, the size of listings, the labels of table
+// cells, and a note for Firefox.
 
 {
     /** @type {Record<string, string>} */
@@ -55,6 +56,14 @@
         session.classList.toggle("aligned", /\S {4,}\S/.test(session.textContent ?? ""));
     }
 
+    // On a phone, `workbook.css` stacks the cells of a row, and shows each one's column heading before it.
+    for (const table of main.querySelectorAll("table")) {
+        const headings = [...table.querySelectorAll("thead th")].map(heading => heading.textContent ?? "");
+        for (const cell of /** @type {NodeListOf<HTMLTableCellElement>} */ (table.querySelectorAll("td + td:not(:empty)"))) {
+            if (headings[cell.cellIndex]) cell.dataset.heading = headings[cell.cellIndex];
+        }
+    }
+
     // A box that scrolls sideways takes the focus. The arrow keys then scroll it; elsewhere mdBook turns the
     // page with them.
     const SCROLLING = "pre > code, pre.aligned, .table-wrapper, .run-drawing";
@@ -75,9 +84,19 @@
         for (const box of main.querySelectorAll(`:is(${SCROLLING}):not([tabindex])`)) sizes.observe(box);
         for (const box of main.querySelectorAll(SCROLLING)) shadows.observe(box);
     });
-    main.addEventListener("keydown", event => {
+
+    // Turning the page would also discard a reader's work, so the arrow keys do not turn it after a control was used. The
+    // focus cannot tell that: it falls to the body after a click on plain text, or when a button is removed.
+    const CONTROLS = "main :is(button, summary, ha-play, ha-experiment, ha-promises, ha-riddle, ha-quiz, ha-deployment)";
+    let isUsingControl = false;
+    for (const type of ["pointerdown", "focusin"]) {
+        addEventListener(type, ({ target }) => {
+            isUsingControl = target instanceof Element && target.closest(CONTROLS) !== null;
+        }, { capture: true });
+    }
+    document.body.addEventListener("keydown", event => {
         if (event.key !== "ArrowLeft" && event.key !== "ArrowRight") return;
         const box = /** @type {Element} */ (event.target).closest(SCROLLING);
-        if (box && scrolls(box)) event.stopPropagation();
+        if (isUsingControl || (box && scrolls(box))) event.stopPropagation();
     });
 }

@@ -19,16 +19,7 @@
         line.replaceChildren(...t(english).split("`").map((part, index) => index % 2 ? key(part) : part));
     }
 
-    // Words that the style sheets write.
-    const written = {
-        untranslated: t("not yet translated" /* A small mark behind a paragraph that is shown in English. */),
-        "explained-in": t("explained in"),
-        "to-do": t("to do"),
-        "shown-by": t("shown by"),
-        "how-to-tell": t("how to tell"),
-        "what-to-do": t("what to do"),
-        sentinel: t("Sentinel"),
-        cluster: t("Cluster"),
-    };
-    for (const [name, text] of Object.entries(written)) document.documentElement.style.setProperty(`--wb-${name}`, JSON.stringify(text));
+    // `text.css` writes this mark.
+    const untranslated = t("not yet translated" /* A small mark behind a paragraph that is shown in English. */);
+    document.documentElement.style.setProperty("--wb-untranslated", JSON.stringify(untranslated));
 }

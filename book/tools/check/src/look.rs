@@ -1,8 +1,8 @@
 //! `cargo book look`: opens every page in a browser, in a light and a dark theme, wide and narrow.
 //!
-//! It finds errors that only show in a browser: script errors, missing images, horizontal scrolling, and text
-//! in drawings that is too small or too faint. `page.js` has the checks, `audit.js` runs the accessibility
-//! rules of axe-core, and [`chromium`] controls the browser.
+//! It finds errors that only show in a browser: script errors, missing images, horizontal scrolling, tables
+//! that do not fit a phone, and text in drawings that is too small or too faint. `page.js` has the checks,
+//! `audit.js` runs the accessibility rules of axe-core, and [`chromium`] controls the browser.
 
 pub mod chromium;
 pub mod readme;
@@ -35,12 +35,12 @@ struct View {
     width: u32,
 }
 
-/// Both themes, at the width of a desktop and of a phone.
+/// Both themes, at the width of a desktop and of a small phone.
 const VIEWS: [View; 4] = [
     View { name: "light-wide", scheme: "light", width: 1440 },
-    View { name: "light-narrow", scheme: "light", width: 390 },
+    View { name: "light-narrow", scheme: "light", width: 360 },
     View { name: "dark-wide", scheme: "dark", width: 1440 },
-    View { name: "dark-narrow", scheme: "dark", width: 390 },
+    View { name: "dark-narrow", scheme: "dark", width: 360 },
 ];
 
 /// A JavaScript expression that checks a page, and returns a list of problems.

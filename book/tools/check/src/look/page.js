@@ -38,6 +38,22 @@
         }
     }
 
+    // A row of prose is read as a whole, so only a table of numbers and names may scroll. Closed folds count, too.
+    const tableFolds = [...main.querySelectorAll("details:not([open]):has(table)")];
+    for (const fold of tableFolds) fold.open = true;
+    // A Chinese word has about two characters.
+    const wordCount = cell => cell.textContent.match(/[a-z]\S*|[\u4e00-\u9fff]{1,2}/gi)?.length ?? 0;
+    const namesNumbers = cell => cell.matches(":first-child:has(+ .number):not(:has(~ :not(.number)))");
+    for (const table of main.querySelectorAll("table")) {
+        const prose = [...table.querySelectorAll("td")].filter(cell => cell.offsetWidth > 0 && wordCount(cell) >= 5 && !namesNumbers(cell));
+        if (prose.length === 0) continue;
+        const hidden = table.parentElement.scrollWidth - table.parentElement.clientWidth;
+        const squeezed = prose.find(cell => wordCount(cell) >= 12 && cell.offsetWidth < 100);
+        if (hidden > 0) complaints.push(`a table of prose is cut off by ${hidden} pixels: ${words(prose[0])}`);
+        else if (squeezed) complaints.push(`a column of prose is only ${squeezed.offsetWidth} pixels wide: ${words(squeezed)}`);
+    }
+    for (const fold of tableFolds) fold.open = false;
+
     // On a desktop, no listing has to be scrolled. Those in closed folds count, too.
     if (innerWidth >= 1440) {
         const folds = [...main.querySelectorAll("details:not([open]):has(pre > code)")];

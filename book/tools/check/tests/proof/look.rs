@@ -71,6 +71,27 @@ fn a_tall_figure_and_a_wrapped_log_line_are_reported() {
 }
 
 #[test]
+fn clipped_and_squeezed_tables_of_prose_are_reported() {
+    let table = |width: u32, cell: &str| {
+        let table = format!("<table style=\"width:{width}px\"><tr><td>{cell}</td></tr></table>");
+        format!("<div class=\"table-wrapper\">{table}</div>")
+    };
+    // The text is 320 pixels wide on a screen of 360, so these would fit on one of 390.
+    let tables = [
+        table(340, "The replica loses its link."),
+        format!("<details>{}</details>", table(340, "从节点与主节点断开了连接。")),
+        table(80, &"so it is ".repeat(4)),
+        table(600, "The name of a row of numbers</td><td class=\"number\">1"),
+    ];
+    let Some(found) = problems_of(&format!("# A\n\n{}\n", tables.join("\n\n"))) else { return };
+    assert_eq!(found.len(), 3, "{found:#?}");
+    for (what, cell) in [("cut off", "The replica"), ("cut off", "从节点"), ("pixels wide", "so it is")] {
+        let is_it = |line: &String| line.contains(what) && line.contains(cell) && line.contains("-narrow");
+        assert!(found.iter().any(is_it), "{cell}: {found:#?}");
+    }
+}
+
+#[test]
 fn clipped_listings_and_inaccessible_buttons_are_reported() {
     let axe = look::axe(&Workspace::find().expect("we are in it").root).expect("axe-core");
     if axe.is_none() || !has_chromium() {
