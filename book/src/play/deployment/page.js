@@ -3,7 +3,7 @@
 
 /** @import { Advice, Ask, Deployment, RealNames, Report, Row } from "./types.js" */
 /** @import { Pasted, Warning } from "./paste.js" */
-import { bringIntoView, button, make, withCode } from "../dom.js";
+import { bringIntoView, button, make, put, withCode } from "../dom.js";
 import { Engine, ask } from "../engine.js";
 import { sentences, t, tParts } from "../language.js";
 import { RequestPlayer } from "../request.js";
@@ -14,6 +14,7 @@ import { titledList } from "./elements.js";
 import { failuresOf } from "./failures.js";
 import { FormView, select } from "./form-view.js";
 import { guessesOf } from "./guesses.js";
+import { guardAgainstLeaving } from "./leaving.js";
 import { toMarkdown } from "./markdown.js";
 import { isBad } from "./outcomes.js";
 import { pasteView } from "./paste-view.js";
@@ -48,15 +49,24 @@ function warmEngines() {
 
 export async function open(/** @type {HTMLElement} */ element) {
     await styles("deployment/deployment.css");
-    element.replaceChildren(...new Page().parts);
+    const page = new Page();
+    element.replaceChildren(...page.parts);
     element.setAttribute("ready", "");
-    // mdBook turns the page with the arrow keys, which would discard the form.
-    element.addEventListener("keydown", event => ["ArrowLeft", "ArrowRight"].includes(event.key) && event.stopPropagation());
+    guardAgainstLeaving(element, () => page.hasWork());
 }
 
 class Page {
     deployment = PRESETS[FIRST_PRESET].deployment;
     names = NO_NAMES;
+    /** Empty unless the deployment is a preset. */
+    presetName = FIRST_PRESET;
+    /** True if the reader has pasted or edited anything since the last choice of a preset or a mode. */
+    isOwn = false;
+    /**
+     * The reader's work before such a choice. In a closed list, an arrow key chooses each option that it passes.
+     * @type {{kind: Deployment["kind"], restore: () => void} | null}
+     */
+    saved = null;
     /** @type {Warning[]} Those of the pastes that the deployment comes from. */
     warnings = [];
     engines = warmEngines();
@@ -75,27 +85,73 @@ class Page {
 
     form = new FormView(edit => {
         const deployment = edit(this.deployment);
-        const hasOtherNodes = (deployment.kind === "cluster") !== (this.deployment.kind === "cluster");
         this.answers.clear();
-        if (hasOtherNodes) this.startFrom({ ...deployment, sources: { kind: "set" } });
-        else this.edit(withChangesMarked(this.deployment, deployment));
+        if (deployment.kind === this.deployment.kind) this.edit(withChangesMarked(this.deployment, deployment));
+        else this.chooseMode(deployment);
     });
     start = make("button", { type: "button", class: "play-first", onclick: () => this.running ? this.cancel() : this.test() });
     progress = make("progress", { "aria-label": t("Progress"), hidden: true });
     status = make("p", { class: "play-status", role: "status" });
+    unread = make("p", { class: "play-status", role: "status" });
     results = make("div", { class: "deployment-results" });
     stage = make("div", { class: "deployment-stage" });
 
     constructor() {
         const options = [["", t("Your own")], ...Object.entries(PRESETS).map(([name, { title }]) => [name, title])];
-        this.preset = select({}, options, FIRST_PRESET, name => name && this.startFrom(PRESETS[name].deployment, name));
-        this.paste = pasteView(ask, () => this.deployment, pasted => this.take(pasted));
+        this.preset = select({}, options, FIRST_PRESET, name => this.choosePreset(name));
+        this.paste = pasteView(ask, () => this.deployment, pasted => this.take(pasted), () => this.showUnread());
         const choice = make("label", {}, tParts("Deployment {choice}", { choice: this.preset }));
         const controls = make("div", { class: "play-row" }, this.start, this.progress);
         const attributes = { class: "play started deployment", "aria-label": t("Test your own deployment") };
-        this.parts = [make("section", attributes, choice, this.paste.root, this.form.root, controls, this.status, this.results), this.stage];
+        this.parts = [make("section", attributes, choice, this.paste.root, this.form.root, controls, this.status, this.unread, this.results), this.stage];
         this.form.show(this.deployment, this.names);
         this.stop();
+        this.showUnread();
+    }
+
+    hasWork() {
+        return Boolean(this.isOwn || this.saved || this.running || this.reports.length || this.paste.isUnread());
+    }
+
+    /** The form and the report are not about a text that is still unread, so they are hidden with all their controls. */
+    showUnread() {
+        const isUnread = this.paste.isUnread();
+        if (isUnread && this.running) this.cancel();
+        if (isUnread) this.stage.replaceChildren();
+        for (const part of [this.form.root, this.status, this.results]) part.hidden = isUnread;
+        this.unread.hidden = !isUnread;
+        put(this.unread, isUnread ? t("The test reads your text first. To check the hosts and settings before it, press “Read the text”.") : "");
+        this.preset.value = isUnread ? "" : this.presetName;
+    }
+
+    /** Keeps the reader's work, so that choosing “Your own” or its mode brings it back. */
+    save() {
+        if (!this.isOwn && !this.paste.isUnread()) return;
+        const [{ deployment, names, warnings }, reports, restorePaste] = [this, [...this.reports], this.paste.save()];
+        const restore = () => {
+            restorePaste();
+            if (this.running) this.cancel();
+            Object.assign(this, { names, warnings, reports, saved: null });
+            this.edit(deployment);
+            this.showReport();
+        };
+        this.saved = { kind: deployment.kind, restore };
+    }
+
+    choosePreset(/** @type {string} */ name) {
+        if (!name) return this.saved?.restore();
+        this.save();
+        this.startFrom(PRESETS[name].deployment, name);
+        this.isOwn = false;
+    }
+
+    chooseMode(/** @type {Deployment} */ deployment) {
+        this.save();
+        if (this.saved?.kind === deployment.kind) return this.saved.restore();
+        const hasOtherNodes = (deployment.kind === "cluster") !== (this.deployment.kind === "cluster");
+        if (hasOtherNodes) this.startFrom({ ...deployment, sources: { kind: "set" } });
+        else this.edit(withChangesMarked(this.deployment, deployment));
+        this.isOwn = false;
     }
 
     /** A paste either lists hosts, which may be those of an earlier paste, or has only settings. */
@@ -115,7 +171,8 @@ class Page {
         this.paste.forget();
         this.warnings = [];
         this.replace(deployment, NO_NAMES);
-        this.preset.value = preset;
+        this.presetName = preset;
+        this.showUnread();
     }
 
     /**
@@ -135,8 +192,10 @@ class Page {
         const addresses = new Map([...this.names.addresses].filter(([name]) => deployment.hosts.some(host => host.name === name)));
         this.names = { ...this.names, addresses };
         this.deployment = deployment;
-        this.preset.value = "";
+        this.presetName = "";
+        this.isOwn = true;
         if (this.running) this.cancel();
+        this.showUnread();
         // Building the form again would move the caret of a text field.
         if (!document.activeElement?.matches(".deployment-settings input")) this.form.show(deployment, this.names);
         const isStale = this.reports.length > 0 && this.reports.at(-1)?.deployment !== deployment;
@@ -163,6 +222,11 @@ class Page {
     }
 
     async test() {
+        if (this.paste.isUnread() && !(await this.paste.read() && !this.paste.isUnread())) {
+            put(this.unread, t("Nothing was tested, because the text above could not be used. To return to the form, press “Start over”."));
+            this.paste.showStatus();
+            return;
+        }
         const { signal } = this.running = new AbortController();
         this.start.textContent = t("Cancel");
         Object.assign(this.progress, { hidden: false, value: 0 });
@@ -273,7 +337,7 @@ class Page {
         };
         this.stage.replaceChildren(make("div", { class: "play" }, make("p", {}, button(t("Back to the table"), close))), element);
         const [run] = row.worst.runs;
-        const about = t("{failure} ({subject}): the worst run of this row.", { failure: title(row), subject: subject(run.failure) });
+        const about = t("{failure} ({subject}): the worst run of this row.", { failure: title(row), subject: subject(run.failure, this.names) });
         try {
             await new RequestPlayer(element, planOf(run), [], about).open();
         } catch (error) {

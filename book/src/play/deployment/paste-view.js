@@ -2,7 +2,7 @@
 
 /** @import { Ask, Deployment } from "./types.js" */
 /** @import { Note, Pasted } from "./paste.js" */
-import { button, make, withCode } from "../dom.js";
+import { bringIntoView, button, make, withCode } from "../dom.js";
 import { t } from "../language.js";
 import { PasteHistory } from "./paste-history.js";
 import { sentence } from "./paste-warnings.js";
@@ -62,15 +62,28 @@ function refusal(error, pastes) {
 }
 
 /**
+ * @typedef {object} PasteView
+ * @property {HTMLElement} root
+ * @property {() => boolean} isUnread The text area has a text that the deployment does not come from.
+ * @property {() => Promise<boolean>} read Resolves to true if the text was accepted.
+ * @property {() => void} showStatus Scrolls to the result of the last read.
+ * @property {() => void} forget Drops the earlier pastes, and empties the text area.
+ * @property {() => () => void} save Returns a function that brings back the present text and pastes.
+ */
+
+/**
  * @param {Ask} ask
  * @param {() => Deployment} current
  * @param {(pasted: Pasted) => void} onRead
- * @returns {{root: HTMLElement, forget: () => void}} `forget` drops the earlier pastes, and empties the text area.
+ * @param {() => void} onInput The reader has changed the text.
+ * @returns {PasteView}
  */
-export function pasteView(ask, current, onRead) {
+export function pasteView(ask, current, onRead, onInput) {
     const history = new PasteHistory(ask);
     /** @type {"unchanged" | "edited" | "replaced"} What the reader has done with the text that was last accepted. */
     let change = "replaced";
+    /** The text that the deployment comes from. One that is only kept for the next paste does not count. */
+    let accepted = "";
     /** Counts the reads and restarts, so that a late answer does not overwrite what came after it. */
     let turn = 0;
     const onbeforeinput = () => {
@@ -78,7 +91,7 @@ export function pasteView(ask, current, onRead) {
         change = isAllSelected || change === "replaced" ? "replaced" : "edited";
     };
     // Without these attributes, a browser may store the text for its history, or send it to a spelling service.
-    const area = make("textarea", { rows: 7, wrap: "off", autocomplete: "off", autocapitalize: "off", spellcheck: "false", class: "play-copied", onbeforeinput });
+    const area = make("textarea", { rows: 7, wrap: "off", autocomplete: "off", autocapitalize: "off", spellcheck: "false", class: "play-copied", onbeforeinput, oninput: onInput });
     const status = make("div", { role: "status" });
     const read = async () => {
         const own = ++turn;
@@ -86,24 +99,35 @@ export function pasteView(ask, current, onRead) {
             const { shown, files } = cleanWithinLimit(area.value);
             area.value = shown;
             const pasted = await history.read(files, current(), change === "edited");
-            if (own !== turn) return;
-            change = "unchanged";
+            if (own !== turn) return false;
+            [accepted, change] = [shown, "unchanged"];
             onRead(pasted);
             status.replaceChildren(...summary(pasted, history.pastes.length));
+            return true;
         } catch (error) {
-            if (own !== turn) return;
+            if (own !== turn) return false;
             if (error instanceof Refusal && error.isIncomplete) change = "unchanged";
             status.replaceChildren(...refusal(/** @type {Error} */ (error), history.pastes.length));
+            return false;
         }
     };
     const forget = () => {
         turn++;
         history.forget();
-        [area.value, change] = ["", "replaced"];
+        [area.value, accepted, change] = ["", "", "replaced"];
         status.replaceChildren();
+    };
+    const save = () => {
+        const [{ pastes, last }, saved] = [history, { text: area.value, accepted, change, status: [...status.children] }];
+        return () => {
+            Object.assign(history, { pastes, last });
+            [area.value, accepted, change] = [saved.text, saved.accepted, saved.change];
+            status.replaceChildren(...saved.status);
+        };
     };
     const startAgain = () => {
         forget();
+        onInput();
         status.replaceChildren(paragraph(t("The earlier pastes are forgotten. The next one starts a new deployment.")));
         area.focus();
     };
@@ -116,5 +140,10 @@ export function pasteView(ask, current, onRead) {
         make("div", { class: "play-row" }, button(t("Read the text"), read), button(t("Start over"), startAgain)),
         status,
     );
-    return { root, forget };
+    const isUnread = () => area.value.trim() !== "" && area.value.trim() !== accepted.trim();
+    const showStatus = () => {
+        root.setAttribute("open", "");
+        bringIntoView(status);
+    };
+    return { root, isUnread, read, showStatus, forget, save };
 }
