@@ -17,6 +17,7 @@ export class Answer {
 
     show() {
         const { player, results } = this;
+        if (player.hasBegun) this.question.lock();
         if (!player.isTold) return;
         const { settled, plan, at } = player;
         if (settled?.at <= at) results[settled.isSecond ? 1 : 0] ??= plan.acts.filter(act => act.at <= settled.at);

@@ -33,6 +33,7 @@ export async function open(element) {
 
     async function start() {
         isOpen = true;
+        question.lock();
         await show();
         button.hidden = true;
         controls.hidden = false;

@@ -126,6 +126,11 @@ export class Player {
         return Math.min(LONGEST, Math.max(this.scene.length, last + AFTERMATH));
     }
 
+    /** True if the reader has acted, or has seen more than the first moment. */
+    get hasBegun() {
+        return this.seen > BEGIN || this.plan.acts.some(act => act.at > 0);
+    }
+
     /** True if the engine has computed the present plan. */
     get isTold() {
         return this.run?.plan === this.plan;
@@ -134,7 +139,8 @@ export class Player {
     /** Lets the engine compute the run until this moment, unless it has done so. */
     compute(until = this.at + AHEAD) {
         this.wanted = Math.ceil(Math.min(until, this.length));
-        this.computing ??= this.ask().finally(() => { this.computing = null; });
+        // `ask` starts after the caller has returned. Otherwise it could end at once, and miss a plan that the caller changes next.
+        this.computing ??= Promise.resolve().then(() => this.ask()).finally(() => { this.computing = null; });
         return this.computing;
     }
 

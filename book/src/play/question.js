@@ -21,14 +21,19 @@ export class Question {
         this.root = make("div", {}, this.choices, this.reply);
     }
 
-    /** Says whether the guess was right and why, with `more` below. The guess is final now. */
+    /** Makes the guess final. This must happen before the reader sees anything that gives the answer away. */
+    lock() {
+        this.choices.disabled = true;
+    }
+
+    /** Says whether the guess was right and why, with `more` below. */
     answer(...more) {
         const { guesses, answer, because } = this.block;
         const guess = [...this.choices.elements].findIndex(choice => choice.checked) + 1;
         const correction = sentences(guess && t("Not quite."), t("The answer: {answer}", { answer: guesses[answer - 1] }));
         const verdict = guess === answer ? t("You guessed right.") : correction;
         this.reply.replaceChildren(make("p", { class: "play-verdict" }, withCode(verdict)), make("p", {}, withCode(because)), ...more);
-        this.choices.disabled = true;
+        this.lock();
         // The chapter's text that would have given the answer away.
         const below = this.element.parentElement.nextElementSibling;
         if (below?.matches("details.outcome")) below.open = true;

@@ -32,6 +32,11 @@ export function nextStep(player) {
     return step?.due <= player.at ? step : null;
 }
 
+/** True if the run has gone past a step with a fixed delay, on which the scene's words and its answer depend. */
+export function isLate(step, player) {
+    return !step.when && step.delay > 0 && player.at > step.due && !hasDeviated(player);
+}
+
 /** True if the reader has caused a fault that is none of the steps. */
 export function hasDeviated({ block, plan }) {
     const offered = block.steps.flatMap(step => step.acts);

@@ -7,11 +7,11 @@ import { bringIntoView, button, make, put, reveal, withCode } from "./dom.js";
 import { Gauges } from "./gauges.js";
 import { Hands } from "./hands.js";
 import { History } from "./history.js";
-import { t, tParts } from "./language.js";
+import { sentences, t, tParts } from "./language.js";
 import { grants, heldLocks } from "./locks.js";
 import { Picture } from "./picture.js";
 import { SpaceTime } from "./spacetime.js";
-import { nextStep } from "./steps.js";
+import { isLate, nextStep } from "./steps.js";
 import { clock } from "./story.js";
 
 const SPEEDS = [[t("slow motion"), 0.1], [t("real time"), 1], [t("2 × faster"), 2], [t("10 × faster"), 10]];
@@ -100,7 +100,12 @@ export class View {
         this.toggle = button("", () => player.playing ? player.pause() : player.play(), "play-toggle");
         this.back = button(t("◂ Back"), () => player.back());
         this.next = button(t("Next ▸"), () => player.next());
-        this.line = make("input", { type: "range", min: 0, step: 100, "aria-label": t("Time"), oninput: () => { player.pause(); player.jump(Number(this.line.value)); } });
+        const oninput = () => {
+            // `pause` shows the present moment again, which would move the slider back before it is read.
+            player.jump(Number(this.line.value));
+            player.pause();
+        };
+        this.line = make("input", { type: "range", min: 0, step: 100, "aria-label": t("Time"), oninput });
         this.marks = make("div", { class: "play-marks", "aria-hidden": "true" });
         this.now = make("span", { class: "play-now" });
         const options = SPEEDS.map(([name, speed]) => make("option", { value: speed, selected: speed === player.speed }, name));
@@ -201,8 +206,11 @@ export class View {
         const { player } = this;
         const step = nextStep(player);
         if (!step) return;
+        const goesBack = isLate(step, player);
+        if (goesBack) player.jump(step.due);
         if (step.acts.length) player.act(...step.acts);
         else player.play();
+        if (goesBack) this.say(sentences(t("The run went back to {time}, when this step was due.", { time: clock(step.due) }), player.problem));
         this.follow();
     }
 
