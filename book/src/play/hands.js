@@ -1,5 +1,6 @@
 // The buttons for the chosen host: what a reader can do to it in its present state.
 
+import { list } from "./acts.js";
 import { make } from "./dom.js";
 import { t, tParts } from "./language.js";
 
@@ -35,7 +36,8 @@ export class Hands {
         const { host } = this;
         const { up = true, paused = false } = run.host(host, at) ?? {};
         const broken = run.broken(at);
-        const key = JSON.stringify([host, this.whom.value, up, paused, [...broken], past.length > 0]);
+        const side = this.side(host);
+        const key = JSON.stringify([host, side, this.whom.value, up, paused, [...broken], past.length > 0]);
         if (key === this.shown) return;
         this.shown = key;
 
@@ -44,20 +46,30 @@ export class Hands {
         const others = this.whom.value === EVERYBODY ? everybody : everybody.filter(name => name === this.whom.value);
         const is = (what, others) => others.some(other => [`${host} ${other}`, `${other} ${host}`].some(pair => what(broken.get(pair))));
         const isCut = way => way === "cut";
+        const isIntact = way => !isCut(way);
         const cut = { do: "cut", from: [host], to: [], oneWay: false };
         const heal = { do: "heal", from: [host], to: [], oneWay: false };
         const to = others.length === everybody.length ? [] : others;
+        const partners = side.filter(name => name !== host);
+        const outside = run.names.filter(name => !side.includes(name));
+        const isSplit = is(isCut, partners);
+        const canCutSide = partners.length > 0 && outside.length > 0 && (isSplit || is(isIntact, outside));
+        const rejoin = isSplit ? [{ ...heal, to: partners }] : [];
 
         this.put(this.simple, [
             isClient && [t("Write once"), { do: "write", client: host }],
             !isClient && (up ? [t("Kill" /* A button: kill the chosen host. */), { do: "kill", host }] : [t("Start again" /* A button: restart the chosen host. */), { do: "restart", host }]),
             !isClient && up && (paused ? [t("Unfreeze"), { do: "resume", host }] : [t("Freeze"), { do: "pause", host }]),
-            is(isCut, everybody) ? [t("Reconnect"), heal] : [t("Cut off" /* A button: cut the chosen host off from all others. */), cut],
+            // A client whose node is cut off is offered only the cut that takes it to that node's side.
+            is(isIntact, everybody) && !(isClient && isSplit) && [t("Cut off" /* A button: cut the chosen host off from all others. */), cut],
+            is(isCut, everybody) && [t("Reconnect"), heal],
+            canCutSide && [t("Cut off with {hosts}" /* A button: cut the chosen host and these hosts off together. */, { hosts: list(partners) }), ...rejoin, { ...cut, from: side }],
             broken.size > 0 && [t("Repair all links"), { do: "heal-all" }],
-            past.length > 0 && [t("Undo"), null],
+            past.length > 0 && [t("Undo")],
         ]);
         this.put(this.links, others.length ? [
-            is(isCut, others) ? [t("Repair" /* A button: repair a link. */), { ...heal, to }] : [t("Cut" /* A button: cut a link. */), { ...cut, to }],
+            is(isIntact, others) && [t("Cut" /* A button: cut a link. */), { ...cut, to }],
+            is(isCut, others) && [t("Repair" /* A button: repair a link. */), { ...heal, to }],
             [t("Cut one way"), { ...cut, to, oneWay: true }],
             is(Number, others) ? [t("Fast again" /* A button: make a slow link fast. */), { do: "fast", from: [host], to }] : [t("Slow" /* A button: make a link slow. */), { do: "slow", from: [host], to, ms: SLOW }],
         ] : []);
@@ -72,11 +84,21 @@ export class Hands {
         ]);
     }
 
+    /** A node and the clients whose last write it has acknowledged. `host` is the node, or one of these clients. */
+    side(host) {
+        const { run, at } = this.player;
+        // A cluster client may use another node for each write, and a button that is replaced during a click loses that click.
+        const clients = run.hosts.filter(({ kind, client }) => kind === "client" && !client?.startsWith("cluster")).map(({ name }) => name);
+        const nodeOf = name => run.writes.findLast(write => write.client === name && write.outcome === "acknowledged" && write.answered <= at)?.node;
+        const node = clients.includes(host) && nodeOf(host) || host;
+        return [node, ...clients.filter(name => nodeOf(name) === node)];
+    }
+
     /** Puts buttons in the place of others. Where one had the keyboard's focus, the one in its place gets it. */
     put(row, wanted) {
         const focused = [...row.children].indexOf(document.activeElement);
-        const buttons = wanted.filter(Boolean).map(([label, act]) => {
-            const onclick = () => act ? this.player.act(act) : this.player.undo();
+        const buttons = wanted.filter(Boolean).map(([label, ...acts]) => {
+            const onclick = () => acts.length ? this.player.act(...acts) : this.player.undo();
             return make("button", { type: "button", onclick }, label);
         });
         row.replaceChildren(...buttons);
