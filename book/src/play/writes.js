@@ -120,16 +120,19 @@ function grid(count, width) {
 }
 
 /**
- * Names a node's writes, such as "order:1–5, 41 · lost 6–40". Where that is too wide, it counts them.
+ * Names a node's writes, such as "order:1–5, 41 · lost order:6–40". Where that is too wide, it shortens or counts them.
  * @param {Contents} contents
  * @param {number} width
  */
 export function label({ kept, lost }, width) {
     const count = kept.length === 1 ? t("1 write") : t("{count} writes", { count: kept.length });
     const named = kept.length ? ranges(kept) : count;
-    const lostNames = t("lost {keys}", { keys: ranges(lost, kept.length ? split(kept[0]).prefix : "") });
+    const lostNames = t("lost {keys}", { keys: ranges(lost) });
+    // Without the `#`, a key's number would look like a count.
+    const lostNumbers = t("lost {keys}", { keys: ranges(lost, kept.length ? split(kept[0]).prefix : "").replace(/^\d/, "#$&") });
     const lostCount = t("{count} lost", { count: lost.length });
-    const choices = lost.length ? [`${named} · ${lostNames}`, `${count} · ${lostNames}`, `${count} · ${lostCount}`, lostCount] : [named, count];
+    const withLost = [`${named} · ${lostNames}`, `${named} · ${lostNumbers}`, `${count} · ${lostNames}`, `${count} · ${lostCount}`, lostCount];
+    const choices = lost.length ? withLost : [named, count];
     return choices.find(text => columns(text) * CHAR_WIDTH <= width) ?? choices[choices.length - 1];
 }
 

@@ -88,6 +88,18 @@ fn lost_writes_leave_hollow_squares_where_they_were() {
 }
 
 #[test]
+fn the_number_of_a_lost_key_does_not_look_like_a_count() {
+    let Some(mut reader) = Reader::new() else { return };
+    for width in [360, 1280] {
+        reader.visit(&("ch09-election.html".into(), 1), width, "");
+        reader.value("stepUntil(answer)");
+        let label = reader.value("part('[data-host=C] .writes').textContent");
+        let label = label.as_str().expect("a text");
+        assert!(["lost {order}:2", "lost #2", "1 lost"].iter().any(|end| label.ends_with(end)), "{label}");
+    }
+}
+
+#[test]
 fn hundreds_of_writes_fit_into_a_node() {
     let Some(mut reader) = Reader::new() else { return };
     reader.visit(&("introduction.html".into(), 0), 360, "");
