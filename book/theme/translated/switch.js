@@ -3,15 +3,17 @@
 {
     /** A heading counts as reached while it is less than this part of the window below its top. */
     const REACHED = 0.25;
-    /** A run, a riddle or an open fork in the address is shown in the other language, too. */
-    const STATE = /^#(play=|riddle=|without-)/;
+
+    /** The element whose run, riddle or open fork is in the address. While it is in view, the other language shows it too. */
+    const owner = () => {
+        if (location.hash.startsWith("#play=")) return [...document.querySelectorAll("ha-play")].find(scene => scene.wanted?.());
+        if (location.hash.startsWith("#riddle=")) return document.querySelector("ha-riddle");
+        return location.hash.startsWith("#without-") ? document.querySelector("ha-promises") : null;
+    };
 
     const place = () => {
-        const isShown = element => {
-            const { top, bottom } = element.getBoundingClientRect();
-            return top < innerHeight && bottom > 0;
-        };
-        if (STATE.test(location.hash) && [...document.querySelectorAll("ha-play, ha-riddle, ha-promises")].some(isShown)) return location.hash;
+        const box = owner()?.getBoundingClientRect();
+        if (box && box.top < innerHeight && box.bottom > 0) return location.hash;
         const headings = [...document.querySelectorAll("main :is(h2, h3, h4)[id]")].filter(heading => heading.offsetParent);
         return headings.findLast(heading => heading.getBoundingClientRect().top < innerHeight * REACHED)?.id ?? "";
     };
