@@ -129,6 +129,21 @@ impl Reader {
     /// Clicks the centre of an element. The expression may also give a promise of the element.
     pub(crate) fn click(&mut self, element: &str) {
         let at = self.middle(element);
+        self.click_at(at);
+    }
+
+    /// Clicks an element without scrolling, as soon as it is in the window.
+    pub(crate) fn click_in_place(&mut self, element: &str) {
+        let at = self.value(&format!(
+            "until(() => {{
+                const {{ x, y, width, height }} = {element}.getBoundingClientRect();
+                return isWhole({element}) && [x + width / 2, y + height / 2];
+            }})"
+        ));
+        self.click_at(serde_json::from_value(at).expect("a point"));
+    }
+
+    fn click_at(&mut self, at: [f64; 2]) {
         for kind in ["mouseMoved", "mousePressed", "mouseReleased"] {
             self.mouse(kind, at, kind == "mousePressed");
         }

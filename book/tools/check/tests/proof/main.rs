@@ -6,6 +6,7 @@
 
 mod browser;
 mod check;
+mod controls;
 mod deployment;
 mod evening;
 mod failed_run;

@@ -78,7 +78,7 @@
         /** Puts the keyboard's focus before an element. */
         before: element => {
             const focusable = [...document.querySelectorAll("a[href], button, input, select, summary, textarea, [tabindex]")];
-            const reachable = focusable.filter(one => one.checkVisibility() && one.tabIndex >= 0 && !one.disabled);
+            const reachable = focusable.filter(one => one.checkVisibility() && one.tabIndex >= 0 && !one.matches(":disabled"));
             reachable[reachable.indexOf(element) - 1].focus();
         },
         /** Where to click an element, once it has stopped moving and the book's menu bar does not cover it. */
