@@ -144,8 +144,8 @@ pub fn remove_earlier_nodes(repo: &Repo) -> Result<()> {
     Ok(())
 }
 
-/// Stops all nodes and deletes their data without a copy, so they must be a drill's own, or be copied already.
-/// Passes the line about each stopped node to `report`, and prints errors.
+/// Stops all nodes and deletes their data without a copy, so they must be a drill's own, or be copied
+/// already. Passes the line about each stopped node to `report`, and prints errors.
 pub fn stop_all(repo: &Repo, report: impl Fn(&str)) -> usize {
     action_log::record(repo, "down", [""; 0]);
     let mut stopped = 0;

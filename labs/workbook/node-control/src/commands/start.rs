@@ -6,8 +6,8 @@
 //! (`HA_EXIT_WITH_PARENT`), and the operating system closes the pipe even if this process is killed. The
 //! book's server has no such setting, so it runs under [`supervise`], which stops it when the pipe closes.
 //!
-//! A terminal sends Ctrl-C, and the news that it is closed, to a whole process group. The nodes have groups of
-//! their own, so that they are still running when this process copies their keys.
+//! Ctrl-C and a closed terminal signal a whole process group. The nodes have groups of their own, so that
+//! they are still running when this process copies their keys.
 
 use std::env;
 use std::fs::{self, File};

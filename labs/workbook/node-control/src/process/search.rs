@@ -71,8 +71,8 @@ pub(crate) fn is_suspended(pid: u32) -> bool {
     processes::running().iter().any(|process| process.id() == pid && process.is_suspended)
 }
 
-/// Whether the process is part of a job that Ctrl-Z has suspended, such as a drill with its nodes. `kill -STOP`
-/// leaves a node's parent running.
+/// Whether the process is part of a job that Ctrl-Z has suspended, such as a drill with its nodes.
+/// `kill -STOP` leaves a node's parent running.
 pub(crate) fn is_job_suspended(pid: u32) -> bool {
     let all = processes::running();
     let Some(child) = all.iter().find(|process| process.id() == pid) else { return false };
