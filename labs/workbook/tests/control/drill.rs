@@ -62,9 +62,10 @@ fn a_build_has_colours_only_where_they_are_wanted() {
 fn a_build_shows_the_same_progress_whether_cargo_is_set_to_quiet_or_verbose() {
     for setting in ["quiet", "verbose"] {
         let workbook = Workbook::new();
-        // The real cargo builds an empty crate.
+        // The real cargo builds an empty crate, with the rustc beside it: rustup finds none in our `HOME`.
         let cargo = env!("CARGO");
-        workbook.install("cargo", &format!("cat tools/messages.json; cd empty; exec '{cargo}' build"));
+        let build = format!(r#"PATH="$(dirname '{cargo}'):$PATH" exec '{cargo}' build"#);
+        workbook.install("cargo", &format!("cat tools/messages.json; cd empty; {build}"));
         let script = format!(
             r#"unset ${{!CARGO_@}}; mkdir -p empty/{{src,.cargo}}; touch empty/src/lib.rs
             echo 'package = {{ name = "empty", edition = "2024" }}
