@@ -59,10 +59,6 @@ if (!customElements.get("ha-quiz")) {
             this.isMixed = "mixed" in this.dataset;
             this.earlier = bank.chapters.filter(chapter => this.isMixed && chapter.number < Number(this.dataset.chapter));
             this.body = element("div", { className: "quiz-body" });
-            // mdBook turns the page on these keys, which would end the quiz.
-            this.body.onkeydown = event => {
-                if (["ArrowLeft", "ArrowRight"].includes(event.key)) event.stopPropagation();
-            };
             const count = element("span", { className: "quiz-count" });
             const summary = element("summary", {}, this.dataset.label, " ", count);
             const details = element("details", { open: this.isMixed }, summary, this.body);
