@@ -8,7 +8,6 @@
 
 pub mod client;
 pub mod commands;
-mod copies;
 pub mod discovery;
 pub mod folders;
 pub mod heartbeat;

@@ -1,6 +1,7 @@
 //! Starts, stops and crashes nodes.
 
 pub mod cluster_members;
+pub(crate) mod copies;
 pub mod sentinels;
 pub mod storage;
 
@@ -13,6 +14,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, bail, ensure};
 use repository::repo::Repo;
 
+use crate::client;
 use crate::discovery::pid_files::{orphans, pid_path, running, write_pid_file};
 use crate::folders::{log_path, nodes_folder};
 use crate::logs::action_log;
@@ -21,7 +23,6 @@ use crate::process::{self, Candidate, Signal, log_tail};
 use crate::programs::{Programs, mine};
 use crate::topology::{Node, Plan, watchers_and_data};
 use crate::wait::{EXIT_LIMIT, START_LIMIT, wait_until};
-use crate::{client, copies};
 
 /// The command that starts a node, with its own log and working directory.
 pub fn command(repo: &Repo, program: &Path, node: &Node) -> Result<Command> {

@@ -16,14 +16,14 @@ pub(crate) use self::options::UpOptions;
 use crate::discovery::pid_files::is_running;
 use crate::discovery::section_servers::SectionServers;
 use crate::folders::{CLIENTS_FOLDER, EXPERIMENTS_FOLDER, nodes_folder};
-use crate::lifecycle::{down, forget_logs, start, stop_all, storage, wait_for_discovery};
+use crate::lifecycle::{copies, down, forget_logs, start, stop_all, storage, wait_for_discovery};
 use crate::logs::{self, action_log};
 use crate::process::{self, Signal};
 use crate::programs::{self, Programs};
 use crate::topology::without::{Missing, Without};
 use crate::topology::{Node, Plan, Shape};
 use crate::wait::{EXIT_LIMIT, end_of_input, wait_until};
-use crate::{copies, discovery, locks, partition, ports, shell, status};
+use crate::{discovery, locks, partition, ports, shell, status};
 
 /// Runs a subcommand.
 pub fn run(repo: &Repo, task: &Task) -> Result<()> {

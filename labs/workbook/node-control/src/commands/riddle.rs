@@ -10,10 +10,11 @@ use terminal::say;
 
 use super::cluster::{self, UpOptions};
 use crate::discovery::pid_files;
+use crate::lifecycle::{self, copies};
 use crate::topology::riddle::{Riddle, candidates, latest_path};
 use crate::topology::without::{Missing, Without, plain};
 use crate::topology::{FIRST_PORT, Plan, Shape, first_port};
-use crate::{copies, lifecycle, locks, ports};
+use crate::{locks, ports};
 
 /// The options of `riddle`.
 #[derive(Args)]

@@ -18,10 +18,10 @@ use terminal::say;
 
 use crate::discovery::{self, scratch_servers};
 use crate::folders::SCRATCH_PREFIX;
-use crate::lifecycle::{self, storage};
+use crate::lifecycle::{self, copies, storage};
 use crate::logs::action_log;
 use crate::topology::{Node, Plan, Shape};
-use crate::{copies, locks, ports, process, programs, shell, status};
+use crate::{locks, ports, process, programs, shell, status};
 
 /// Prints the commands for the shell. `section` names a group of blocks, whose set-up is run first. With
 /// `keep`, the commands only set PATH, and nothing is stopped.

@@ -27,7 +27,7 @@ use super::cluster::UpOptions;
 use crate::discovery::section_servers::SectionServers;
 use crate::discovery::{self, pid_files};
 use crate::folders::{log_path, nodes_folder};
-use crate::lifecycle::{self, command, storage, wait_until_ready};
+use crate::lifecycle::{self, command, copies, storage, wait_until_ready};
 use crate::output::try_say;
 use crate::process::{self, EXIT_WITH_PARENT, log_tail};
 use crate::programs::book_server::{self, BookServer, ENGLISH};
@@ -35,7 +35,7 @@ use crate::programs::{self, Programs};
 use crate::status::advice;
 use crate::topology::{Node, Plan, Shape};
 use crate::wait::{EXIT_LIMIT, send_at_end_of_input, wait_until};
-use crate::{client, copies, locks, ports};
+use crate::{client, locks, ports};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 

@@ -14,10 +14,10 @@ use std::{fs, thread};
 use anyhow::{Context, Result};
 use repository::repo::Repo;
 
+use super::storage;
 use crate::discovery::section_servers::SectionServers;
 use crate::discovery::{self, pid_files};
 use crate::folders::nodes_folder;
-use crate::lifecycle::storage;
 use crate::output::try_say;
 use crate::topology::{Node, Plan};
 use crate::{client, process, shell};

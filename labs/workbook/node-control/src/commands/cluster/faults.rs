@@ -6,13 +6,14 @@ use terminal::say;
 
 use crate::discovery::section_servers::SectionServers;
 use crate::discovery::{self, Server, Subject, pid_files};
+use crate::lifecycle::{self, copies};
 use crate::logs::{self, action_log};
 use crate::process::{self, Signal};
 use crate::status::node_status::{self, NodeStatus, Unavailable};
 use crate::status::{self, advice, combined};
 use crate::topology::{Node, Plan};
 use crate::wait::{SETTLE_LIMIT, wait_until};
-use crate::{client, copies, lifecycle, locks, partition, ports};
+use crate::{client, locks, partition, ports};
 
 /// The roles by which a node can be selected.
 pub(crate) const ROLES: [&str; 2] = ["master", "replica"];
