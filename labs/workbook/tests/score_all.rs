@@ -23,6 +23,7 @@ mod waiting;
 #[path = "score_all/watch.rs"]
 mod watch;
 
+use std::ffi::OsStr;
 use std::fs;
 use std::os::unix::fs::symlink;
 use std::path::Path;
@@ -53,11 +54,17 @@ fn set_first_exercise(copy: &TempDir, lab: u32, state: State) {
     fs::write(copy.path().join(format!("lab-{lab}.json")), report.to_json().to_string()).unwrap();
 }
 
+/// A command whose output does not depend on the reader's colours and width.
+fn plain_command(program: impl AsRef<OsStr>) -> Command {
+    let mut command = Command::new(program);
+    command.env("NO_COLOR", "1").env_remove("CLICOLOR_FORCE").env_remove("COLUMNS");
+    command
+}
+
 /// The exit code and the output of `cargo workbook`.
 fn workbook(copy: &TempDir, args: &[&str]) -> (Option<i32>, String) {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_workbook"));
-    let output =
-        command.args(args).current_dir(copy).env("CARGO", "sh").env("NO_COLOR", "1").output().unwrap();
+    let mut command = plain_command(env!("CARGO_BIN_EXE_workbook"));
+    let output = command.args(args).current_dir(copy).env("CARGO", "sh").output().unwrap();
     (output.status.code(), String::from_utf8([output.stdout, output.stderr].concat()).unwrap())
 }
 
@@ -79,8 +86,8 @@ fn paths_work_from_a_scratch_folder() {
     fs::create_dir_all(&scratch).unwrap();
     symlink(Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests"), copy.path().join("tests")).unwrap();
     let run = |line: &str| {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_workbook"));
-        command.args(line.split_whitespace()).current_dir(&scratch).env("CARGO", "sh").env("NO_COLOR", "1");
+        let mut command = plain_command(env!("CARGO_BIN_EXE_workbook"));
+        command.args(line.split_whitespace()).current_dir(&scratch).env("CARGO", "sh");
         let output = command.output().unwrap();
         String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
     };
@@ -110,7 +117,7 @@ fn paths_work_from_a_scratch_folder() {
 fn output_that_cannot_be_written_is_an_error() {
     let copy = untouched_copy();
     let code = |args: &[&str], stdout: std::process::Stdio| {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_workbook"));
+        let mut command = plain_command(env!("CARGO_BIN_EXE_workbook"));
         command
             .args(args)
             .current_dir(&copy)

@@ -8,8 +8,15 @@ use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 
+/// A command without the reader's password, which `ha-cli` would send first.
+fn command(program: &str) -> Command {
+    let mut command = Command::new(program);
+    command.env_remove("REDISCLI_AUTH");
+    command
+}
+
 fn run(program: &str, args: &[&str]) -> Output {
-    Command::new(program).args(args).output().expect("it starts")
+    command(program).args(args).output().expect("it starts")
 }
 
 #[test]
@@ -139,7 +146,7 @@ fn until_tries_again_after_a_connection_that_stays_silent() {
 #[test]
 fn an_attempt_of_until_reports_an_error_reply_as_a_reply() {
     let (listener, port) = taken_port();
-    let mut attempt = Command::new(env!("CARGO_BIN_EXE_ha-cli"));
+    let mut attempt = command(env!("CARGO_BIN_EXE_ha-cli"));
     attempt.args(["-e", "-p", &port.to_string(), "PING"]).env("HA_CLI_REPORT_REPLY", "1");
     let attempt = attempt.stderr(Stdio::piped()).spawn().unwrap();
     reply_to_ping(&listener, "-LOADING\r\n");

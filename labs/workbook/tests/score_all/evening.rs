@@ -2,7 +2,7 @@
 
 use std::fs;
 use std::io::{BufRead, BufReader};
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 
 use formats::report::{Report, Score, State};
 use tempfile::TempDir;
@@ -61,7 +61,7 @@ fn each_step_leads_to_the_next_and_then_to_the_main_path() {
 #[test]
 fn watch_takes_the_exercises_of_the_next_step() {
     let copy = after(&["2.3", "4.7"]);
-    let mut command = Command::new(env!("CARGO_BIN_EXE_workbook"));
+    let mut command = crate::plain_command(env!("CARGO_BIN_EXE_workbook"));
     command.arg("watch").current_dir(&copy).env("CARGO", "sh").stdin(Stdio::null()).stdout(Stdio::piped());
     let mut watch = command.spawn().unwrap();
     let first_line = BufReader::new(watch.stdout.take().unwrap()).lines().next();

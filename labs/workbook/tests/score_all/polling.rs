@@ -3,7 +3,7 @@
 use std::fs::{self, File};
 use std::io::{BufRead, BufReader};
 use std::path::PathBuf;
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, Stdio};
 use std::sync::mpsc::{self, Receiver};
 use std::thread;
 use std::time::{Duration, SystemTime};
@@ -30,7 +30,7 @@ impl Watch {
         fs::write(src.join("lib.rs"), "mod helper; mod later;").unwrap();
         fs::write(src.join("helper/mod.rs"), "one").unwrap();
         fs::write(copy.path().join("test"), CARGO).unwrap();
-        let mut command = Command::new(env!("CARGO_BIN_EXE_workbook"));
+        let mut command = crate::plain_command(env!("CARGO_BIN_EXE_workbook"));
         command.args(["watch", "2"]).current_dir(&copy).env("CARGO", "sh");
         let mut child = command.stdin(Stdio::null()).stdout(Stdio::piped()).spawn().unwrap();
         let lines = BufReader::new(child.stdout.take().unwrap()).lines().map_while(Result::ok);

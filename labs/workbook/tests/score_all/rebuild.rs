@@ -2,7 +2,6 @@
 
 use std::fs;
 use std::path::PathBuf;
-use std::process::Command;
 
 use tempfile::TempDir;
 
@@ -17,8 +16,8 @@ pub(super) fn path(copy: &TempDir, file: &str) -> PathBuf {
 }
 
 fn run(copy: &TempDir, program: &str, args: &[&str]) -> String {
-    let mut command = Command::new(program);
-    command.args(args).current_dir(copy).env("CARGO", env!("CARGO")).env("NO_COLOR", "1");
+    let mut command = crate::plain_command(program);
+    command.args(args).current_dir(copy).env("CARGO", env!("CARGO"));
     // The tools must find a build folder that is not the default one.
     let output = command.env("CARGO_TARGET_DIR", copy.path().join("other target")).output().unwrap();
     String::from_utf8([output.stdout, output.stderr].concat()).unwrap()

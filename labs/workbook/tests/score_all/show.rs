@@ -26,7 +26,7 @@ fn kill_stops_show_and_its_server() {
         fs::write(copy.path().join(file), text).unwrap();
     }
 
-    let mut show = Command::new(env!("CARGO_BIN_EXE_workbook"));
+    let mut show = crate::plain_command(env!("CARGO_BIN_EXE_workbook"));
     show.args(["show", "1.1", "--open"]).current_dir(&copy).env("CARGO", "sh").stdout(Stdio::piped());
     let mut show = show.spawn().unwrap();
     let mut lines = BufReader::new(show.stdout.take().unwrap()).lines().map_while(Result::ok);

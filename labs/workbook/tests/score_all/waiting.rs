@@ -2,7 +2,7 @@
 
 use std::fs::{self, File};
 use std::io::{self, BufRead, BufReader};
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 use std::sync::mpsc;
 use std::thread;
 use std::time::Duration;
@@ -21,9 +21,9 @@ fn score_and_watch_say_that_cargo_waits_for_a_lock() {
         let lock = File::create(target.join("debug/.cargo-lock")).unwrap();
         lock.lock().unwrap();
         let (reader, writer) = io::pipe().unwrap();
-        let mut command = Command::new(env!("CARGO_BIN_EXE_workbook"));
+        let mut command = crate::plain_command(env!("CARGO_BIN_EXE_workbook"));
         command.args([name, "1"]).current_dir(&copy).env("CARGO", env!("CARGO")).env(setting, "true");
-        command.env("CARGO_TARGET_DIR", &target).env("NO_COLOR", "1").stdin(Stdio::null());
+        command.env("CARGO_TARGET_DIR", &target).stdin(Stdio::null());
         let mut child = command.stdout(writer.try_clone().unwrap()).stderr(writer).spawn().unwrap();
         let (sender, lines) = mpsc::channel();
         thread::spawn(move || {

@@ -1,7 +1,7 @@
 //! `cargo workbook watch` in a pseudo-terminal of 24 rows, which util-linux's `script` provides.
 
 use std::io::{Read, Write};
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, Stdio};
 use std::sync::mpsc::{self, Receiver};
 use std::time::Duration;
 use std::{env, fs, thread};
@@ -53,7 +53,7 @@ fn watch_shows_compile_errors_and_reacts_to_single_keys() {
         seq $((SCORE_ROWS - 1)) | sed 's/.*/row &./'; echo 'Hint cargo workbook hint 2.3'";
     fs::write(copy.path().join("test"), cargo).unwrap();
     fs::write(copy.path().join("labs/lab-2-offsets/src/lib.rs"), "mod broken;").unwrap();
-    let mut script = Command::new("script");
+    let mut script = crate::plain_command("script");
     script.args([
         "-qec",
         "stty rows 24 cols 80; \"$WORKBOOK\" watch 2; echo \"exit $?\"; stty -a",
