@@ -33,7 +33,8 @@ impl CargoFolders {
     /// The existing folders of a profile's builds, such as `debug`. With `build.target`, cargo puts them into
     /// a folder for that platform.
     pub fn profile_folders(&self, name: &str) -> Vec<PathBuf> {
-        // Cargo marks a platform's folder with this file. Another target folder in ours has the second one too.
+        // Cargo marks a platform's folder with this file. Another target folder in ours has the second one
+        // too.
         let is_platform = |folder: &PathBuf| {
             folder.join("CACHEDIR.TAG").exists() && !folder.join(".rustc_info.json").exists()
         };

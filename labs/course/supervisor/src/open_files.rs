@@ -28,7 +28,8 @@ pub fn raise_limit_to(count: u64) {
     let _ = rlimit::increase_nofile_limit(count);
 }
 
-/// Passes on the result of opening a file or a socket. If the files have run out, [`check`] fails from now on.
+/// Passes on the result of opening a file or a socket. If the files have run out, [`check`] fails from now
+/// on.
 pub fn watch<T>(result: io::Result<T>) -> io::Result<T> {
     result.inspect_err(|error| {
         if cfg!(unix) && error.raw_os_error().is_some_and(|code| OUT_OF_FILES.contains(&code)) {

@@ -87,8 +87,8 @@ impl Reader {
         self.browser.call(method, &params).expect(method)
     }
 
-    /// Presses and releases keys with real input events. A key is a name from `KEYS` or one character, and may
-    /// have a modifier: `Shift+Tab`, `Control+a`.
+    /// Presses and releases keys with real input events. A key is a name from `KEYS` or one character, and
+    /// may have a modifier: `Shift+Tab`, `Control+a`.
     pub(crate) fn press(&mut self, keys: &[&str]) {
         for key in keys {
             let modified = MODIFIERS.iter().find_map(|(name, bit)| Some((key.strip_prefix(name)?, *bit)));
@@ -149,8 +149,8 @@ impl Reader {
         }
     }
 
-    /// Presses the mouse button on an element, moves it sideways and releases it. `from` and `to` are fractions
-    /// of the element's width. If they are equal, this is a click at that position.
+    /// Presses the mouse button on an element, moves it sideways and releases it. `from` and `to` are
+    /// fractions of the element's width. If they are equal, this is a click at that position.
     pub(crate) fn drag(&mut self, element: &str, from: f64, to: f64) {
         let [x, y] = self.middle(element);
         let width =

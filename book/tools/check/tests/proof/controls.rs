@@ -1,5 +1,6 @@
-//! Operates each kind of control with real mouse and keyboard events, and checks its effect. A synthetic event
-//! would skip what the browser and mdBook do with it. The controls of the deployment test are in `deployment`.
+//! Operates each kind of control with real mouse and keyboard events, and checks its effect. A synthetic
+//! event would skip what the browser and mdBook do with it. The controls of the deployment test are in
+//! `deployment`.
 
 use serde_json::json;
 

@@ -1,6 +1,6 @@
 //! Tests the deployment test as a page. `tests/deployment` tests its logic in Node.js.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use serde_json::json;
 
@@ -89,7 +89,8 @@ fn a_pasted_deployment_is_tested_from_a_disk() {
 #[test]
 fn unread_text_is_tested_instead_of_the_example_from_a_disk() {
     let Some(mut reader) = open(390) else { return };
-    // The first text is not recognised, and the second is incomplete. Neither may start a test of the example.
+    // The first text is not recognised, and the second is incomplete. Neither may start a test of the
+    // example.
     for text in ["hello", "sentinel known-replica m 192.0.2.2 6379\n"] {
         paste(&mut reader, text);
         reader.click("first()");
@@ -160,9 +161,9 @@ fn leaving_the_page_keeps_the_work_and_stores_nothing_from_a_disk() {
     reader.holds(asks);
 
     reader.value("setTimeout(() => history.back())");
-    let deadline = Instant::now() + Duration::from_secs(150);
+    let deadline = supervisor::Deadline::after(Duration::from_secs(150));
     while let Err(error) = reader.browser.call("Page.handleJavaScriptDialog", &json!({ "accept": false })) {
-        assert!(Instant::now() < deadline, "the browser does not ask: {error:#}");
+        assert!(deadline.left().is_some(), "the browser does not ask: {error:#}");
     }
     reader.shows("part('textarea').value", "10.9.8.7");
 

@@ -79,11 +79,10 @@ pub(crate) fn copy_all(repo: &Repo) -> Result<bool> {
         let _ = fs::remove_dir_all(folder.join(number.to_string()));
     }
 
-    match unsaved.is_empty() {
-        true => try_say(&format!("  Copied all nodes to {shown}")),
-        false => {
-            try_say(&format!("  Copied all nodes to {shown}, but only the files of {}.", unsaved.join(", ")))
-        }
+    if unsaved.is_empty() {
+        try_say(&format!("  Copied all nodes to {shown}"));
+    } else {
+        try_say(&format!("  Copied all nodes to {shown}, but only the files of {}.", unsaved.join(", ")));
     }
     Ok(true)
 }
