@@ -12,7 +12,8 @@
 //! between, and peers wake once for many replies.
 //!
 //! - A slow reader blocks no other client. Its output stays in the node's buffer, and its own task waits
-//!   until the socket is writable. If too much output piles up, the task stops reading.
+//!   until the socket is writable. The task keeps reading meanwhile, because a client may write a whole
+//!   pipeline before it reads a reply.
 //! - A client that never stops sending does not starve the others: a task yields after each full buffer.
 //! - The clock is read once for each event.
 //! - File operations run in order on their own thread. The append-only file is flushed after all readable

@@ -110,8 +110,6 @@ pub(crate) struct Conn {
     pub(crate) queued: bool,
     /// `Effect::Close` has been requested. Nothing more is read or executed.
     pub(crate) closing: bool,
-    /// Input processing is suspended because too much output is pending.
-    pub(crate) throttled: bool,
     /// Commands queued since `MULTI`.
     pub(crate) transaction: Option<Transaction>,
     /// Watched keys: database, name, and whether the key existed at `WATCH`.

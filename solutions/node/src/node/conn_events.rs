@@ -199,10 +199,6 @@ impl Node {
                     self.end_event();
                 }
                 Kind::Migrate(_) => self.migrations.sent(now, id, conn.out.is_empty()),
-                // The client has read enough of its replies, so resume executing its input.
-                Kind::Client if conn.throttled && conn.out.len() < OUTPUT_HIGH_WATER => {
-                    self.receive(now, id, &[]);
-                }
                 _ => {}
             }
         }
@@ -225,22 +221,15 @@ impl Node {
         self.auto_end_turn();
     }
 
-    /// Should the driver read from this connection? False while a client has too many unread replies, so that
-    /// TCP applies backpressure. Redis instead keeps reading until the client's output buffer limit. Normal
-    /// clients have no such limit by default, so Redis's memory grows.
+    /// Should the driver read from this connection? False for most connections while a
+    /// [transaction is blocked](Node::has_blocked_transaction).
     ///
-    /// Also false for most connections while a [transaction is blocked](Node::has_blocked_transaction).
+    /// Unread replies are no reason to stop reading, because a client may write a whole pipeline before it
+    /// reads. As in Redis, only `client-output-buffer-limit` and `maxmemory-clients` bound them.
     pub fn accepts_input(&self, id: ConnId) -> bool {
         !self.must_wait(id)
-            && self
-                .conns
-                .get(id)
-                .is_none_or(|conn| conn.out.len() < OUTPUT_HIGH_WATER || !matches!(conn.kind, Kind::Client))
     }
 }
-
-/// A client with this many bytes of unread replies is not served until it reads some of them.
-pub(crate) const OUTPUT_HIGH_WATER: usize = 16 * 1024 * 1024;
 
 const PROTECTED: &str = "-DENIED Redis is running in protected mode because protected mode is enabled and no \
 password is set for the default user. In this mode connections are only accepted from the loopback interface. \

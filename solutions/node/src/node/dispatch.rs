@@ -7,8 +7,7 @@ use crate::layers::one_replica::{CommandTraits, Gate, Refusal, expired_key, may_
 use crate::layers::wire::{Encoder, Limits};
 use crate::node::Node;
 use crate::node::commands::HANDLERS;
-use crate::node::conn::{Conn, Input, Kind, Replies};
-use crate::node::conn_events::OUTPUT_HIGH_WATER;
+use crate::node::conn::{Conn, Input, Replies};
 use crate::node::http::is_http;
 use crate::node::latency_monitor::LatencyEvent;
 use crate::node::monitor::is_monitored;
@@ -19,17 +18,9 @@ impl Node {
     /// Executes every complete command at the front of `buffer` and returns how many bytes they took.
     pub(crate) fn execute_all(&mut self, conn: &mut Conn, input: &mut Input, buffer: &[u8]) -> usize {
         let mut used = 0;
-        conn.throttled = false;
         self.resource_usage.start();
 
         while used < buffer.len() && !conn.closing && !conn.waits() {
-            // A client that sends commands but reads no replies would make its output grow without limit.
-            let must_throttle = conn.out.len() >= OUTPUT_HIGH_WATER && matches!(conn.kind, Kind::Client);
-            if must_throttle {
-                conn.throttled = true;
-                break;
-            }
-
             // The limits are read for each command, because the previous one may have been `AUTH`.
             let limits = Limits {
                 bulk: self.config.proto_max_bulk_len as i64,

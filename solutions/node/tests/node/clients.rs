@@ -59,17 +59,18 @@ fn protected_mode_refuses_remote_clients() {
 }
 
 #[test]
-fn input_pauses_while_a_client_does_not_read_its_replies() {
+fn a_pipeline_runs_to_its_end_before_the_client_reads_a_reply() {
     let (mut process, conn) = Process::with_client("");
     let value = "x".repeat(1 << 20);
     process.call_before_disk(conn, &format!("*3\r\n$3\r\nSET\r\n$1\r\nk\r\n${}\r\n{value}", value.len()));
     process.send(conn, &["GET k"; 100].join("\r\n"));
-    let waiting = process.node.pending(conn).len();
-    assert!(waiting < 18 << 20, "{waiting} bytes wait for a client that reads none");
-    assert!(!process.node.accepts_input(conn));
+    assert!(process.node.accepts_input(conn));
+    process.send(conn, "SET last 1");
+    let other = process.client();
+    assert_eq!(process.call(other, "EXISTS last"), ":1\r\n");
 
     // Once the client reads, it gets every reply.
     let reads = std::iter::repeat_with(|| process.take(conn).len());
     let total: usize = reads.take_while(|bytes| *bytes > 0).sum();
-    assert_eq!(total, 100 * (value.len() + "$1048576\r\n\r\n".len()));
+    assert_eq!(total, 100 * (value.len() + "$1048576\r\n\r\n".len()) + "+OK\r\n".len());
 }
