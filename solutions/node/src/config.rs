@@ -14,9 +14,7 @@
 //! # Differences from Redis
 //!
 //! - Without a configuration file, `bind` is `127.0.0.1 -::1`, so that an exercise is not exposed to the
-//!   network. `save` is empty, where Redis has `3600 1 300 100 60 10000`. With save points a node also saves
-//!   at shutdown, so nodes started in one directory, as in the book, would overwrite each other's `dump.rdb`
-//!   and load it in the next chapter. With a configuration file, the defaults are Redis's.
+//!   network.
 //! - Directives for features that do not exist here are validated and shown, but have no effect (see
 //!   `ignored`). The startup log lists them. TLS and modules cannot safely be ignored, and get a specific
 //!   error.
@@ -69,7 +67,8 @@ pub const VERSION: &str = env!("CARGO_PKG_VERSION");
 /// The Redis release whose behaviour we follow. Clients and other nodes read it.
 pub const REDIS_VERSION: &str = "7.0.15";
 
-/// Every directive's value. `Config::default()` is what an empty file gives.
+/// Every directive's value. `Config::default()` suits a simulated node, which has no save points. A real
+/// server gets its configuration from [`Config::for_server`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Config {
     /// Addresses to listen on. An address with a leading `-` is skipped if this machine does not have it. `*`
@@ -261,7 +260,7 @@ pub struct Config {
     pub loading_process_events_interval_bytes: usize,
     /// The command names, after `rename-command`.
     pub commands: Names,
-    /// Use Redis's defaults where ours differ (`bind` and `save`).
+    /// This is a real server, for which `bind` and `save` have Redis's defaults in a configuration file.
     pub defaults_of_redis: bool,
     /// When to save snapshots: (seconds, changes).
     pub save: Vec<(u64, u64)>,

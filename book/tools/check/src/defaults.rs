@@ -12,7 +12,8 @@ use node::config::Config;
 /// All directives with their defaults, as `CONFIG GET` reports them.
 pub fn all() -> String {
     let every = ArgsBuf::from_parts([b"*".as_slice()]);
-    let all: BTreeMap<String, String> = Config::default().get_matching(every.as_args()).into_iter().collect();
+    let config = Config::for_server::<&str>(&[], &mut |_| Ok(Vec::new())).expect("there are no arguments");
+    let all: BTreeMap<String, String> = config.get_matching(every.as_args()).into_iter().collect();
     let text = toml::to_string(&all).expect("names and values are text");
     format!("# The node's defaults, written by `cargo book record`.\n{text}")
 }

@@ -76,7 +76,7 @@ fn the_servers_of_a_section_are_copied_although_they_share_a_snapshot_file() {
     let script = r#"
         eval "$(cargo workbook scratch ch01-operating)"; await hello ha-cli -p 7102 GET greeting
         for port in 7103 7104; do
-            ha-server --port $port --dbfilename shared.rdb > $port.log &
+            ha-server --port $port --save '' --dbfilename shared.rdb > $port.log &
             await OK ha-cli -p $port SET key on-$port
         done
         ha-cli -p 7100 SAVE; cargo workbook cluster kill 7100; cargo workbook cluster up

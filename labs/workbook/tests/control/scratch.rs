@@ -50,7 +50,7 @@ fn the_nodes_and_the_servers_of_a_closed_terminal_are_stopped() {
         mkdir below ../scratch-7
         ha-server --port 7110 --pidfile pid &
         ha-server --port 7111 --dir below &
-        ha-server --port 7112 --dir ../scratch-7 &
+        ha-server --port 7112 --save '' --dir ../scratch-7 &
         for port in 7110 7111 7112; do await PONG ha-cli -p $port PING; done
         rm -r ../scratch-7; kill -STOP $(cat pid ../cluster/replica.pid)"#;
     workbook.expect(closed_terminal, &[]);
@@ -69,7 +69,7 @@ fn a_server_that_cannot_save_is_killed() {
     // The folder dump.rdb makes the final save fail.
     let script = r#"
         eval "$(cargo workbook scratch)"
-        ha-server --port 7110 --save '60 1' & await PONG ha-cli -p 7110 PING; mkdir dump.rdb
+        ha-server --port 7110 & await PONG ha-cli -p 7110 PING; mkdir dump.rdb
         eval "$(cargo workbook scratch)""#;
     workbook.expect(script, &["Stopped 1 server"]);
     assert_eq!(workbook.processes(), []);

@@ -44,8 +44,8 @@ impl Config {
         Ok(Config::default().load(args, read)?.0)
     }
 
-    /// Like [`from_args`](Config::from_args), for a real server. With a configuration file, the defaults are
-    /// Redis's, so that data is saved and other machines can connect.
+    /// Like [`from_args`](Config::from_args), for a real server. It has Redis's save points, and with a
+    /// configuration file also Redis's `bind`, so that other machines can connect.
     pub fn for_server<A: AsRef<str>>(args: &[A], read: Read<'_>) -> Result<Config, LoadError> {
         Config::default().load_for_server(args, read)
     }
@@ -58,15 +58,13 @@ impl Config {
 
     fn load_for_server<A: AsRef<str>>(self, args: &[A], read: Read<'_>) -> Result<Config, LoadError> {
         let (mut config, given) = self.load(args, read)?;
-        if !config.file.is_empty() {
-            config.defaults_of_redis = true;
-            let defaults = config.defaults();
-            if !given.contains(&"save") {
-                config.save = defaults.save;
-            }
-            if !given.contains(&"bind") {
-                config.bind = defaults.bind;
-            }
+        config.defaults_of_redis = true;
+        let defaults = config.defaults();
+        if !given.contains(&"save") {
+            config.save = defaults.save;
+        }
+        if !given.contains(&"bind") && !config.file.is_empty() {
+            config.bind = defaults.bind;
         }
         Ok(config)
     }

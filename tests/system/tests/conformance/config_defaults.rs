@@ -3,7 +3,6 @@
 //! # Differences that stay
 //!
 //! - `bind`: by default, our server listens only on loopback addresses.
-//! - `save`: by default, our server takes no automatic snapshots.
 
 use std::collections::BTreeMap;
 

@@ -6,7 +6,7 @@ use std::process::{Child, Command};
 
 use core_types::Frame;
 use system::reply::ok;
-use system::{Client, Kind, Server, free_port, redis_tool_or_skip, timeout, wait};
+use system::{Client, Kind, Server, free_port, redis_tool, redis_tool_or_skip, timeout, wait};
 
 /// Starts our server with its output in a pipe.
 fn start(args: &[&str]) -> Child {
@@ -61,7 +61,7 @@ fn sighup_is_ignored_and_a_failed_shutdown_can_be_retried() {
 fn the_server_exits_with_its_parent_if_configured() {
     let port = free_port();
     let mut command = Command::new(Kind::Ours.program());
-    command.args(["--port", &port.to_string()]).env("HA_EXIT_WITH_PARENT", "1");
+    command.args(["--port", &port.to_string(), "--save", ""]).env("HA_EXIT_WITH_PARENT", "1");
     let mut child = timeout::spawn(&mut command);
     wait::for_answer(port);
     drop(child.stdin.take());
@@ -78,6 +78,26 @@ fn by_default_closing_stdin_does_not_stop_the_server() {
     assert!(matches!(child.try_wait(), Ok(None)));
     child.kill().expect("it can be killed");
     timeout::status_of(&mut child);
+}
+
+#[test]
+fn a_clean_stop_keeps_the_keys_without_a_configuration_file() {
+    for program in [Some(Kind::Ours.program()), redis_tool("redis-server")].into_iter().flatten() {
+        let (dir, port) = (tempfile::tempdir().expect("a directory"), free_port());
+        let replies = ["SET k v", "EXISTS k"].map(|request| {
+            let mut command = Command::new(&program);
+            command.args(["--bind", "127.0.0.1", "--port", &port.to_string()]).current_dir(&dir);
+            let mut child = timeout::spawn(&mut command);
+            wait::for_answer(port);
+            let mut client = Client::connect(port).expect("it listens");
+            wait::until("the end of loading", || matches!(client.run("DBSIZE"), Frame::Integer(_)));
+            let reply = client.run(request);
+            let _ = client.try_call(&["SHUTDOWN"]);
+            assert!(timeout::status_of(&mut child).success());
+            reply
+        });
+        assert_eq!(replies, [ok(), Frame::Integer(1)], "{program:?}");
+    }
 }
 
 #[test]

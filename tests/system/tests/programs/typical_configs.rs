@@ -110,7 +110,7 @@ fn the_unix_socket_exists_only_while_the_server_runs() {
     let socket = dir.path().join("socket");
     let mut command = ha_server();
     command.args(["--port", "0", "--unixsocketperm", "700", "--unixsocket", &socket.to_string_lossy()]);
-    let mut child = command.stdout(std::process::Stdio::null()).spawn().expect("it runs");
+    let mut child = command.current_dir(&dir).stdout(std::process::Stdio::null()).spawn().expect("it runs");
     let output = wait::find("a server that has loaded its files", || {
         let (mut stream, mut output) = (UnixStream::connect(&socket).ok()?, String::new());
         stream.write_all(b"SET a 1\r\nQUIT\r\n").expect("it reads");

@@ -37,7 +37,10 @@ pub(crate) fn configure(command: &mut Command, directory: &Path, node: &Node) ->
             fs::write(&file, format!("appendonly yes\n{}", role.unwrap_or_default()))?;
         }
         command.arg(file);
-    } else if let Some(master) = node.replica_of {
+        return Ok(());
+    }
+    command.args(["--save", ""]);
+    if let Some(master) = node.replica_of {
         command.args(["--replicaof", "127.0.0.1", &master.to_string()]);
     }
     Ok(())
