@@ -142,7 +142,7 @@ impl Node {
                 |path| self.resource_usage.meters.file_size(path),
             ),
             "stats" => self.info_stats(),
-            "replication" => self.replication.info(self.now, &self.config),
+            "replication" => self.replication.info(self.now, &self.config, self.persistence.started_empty),
             "cpu" => self.resource_usage.cpu_info(),
             "modules" => Vec::new(),
             "sentinel" => {

@@ -9,8 +9,8 @@ use crate::layers::safeguards::sentinel::{SyncState, advertised_priority};
 use crate::reply::ReplyExt;
 
 impl Replication {
-    /// The fields of `INFO replication`.
-    pub fn info(&self, now: Millis, config: &Config) -> Vec<(String, String)> {
+    /// The fields of `INFO replication`. `started_empty` is true if the process loaded no data at its start.
+    pub fn info(&self, now: Millis, config: &Config, started_empty: bool) -> Vec<(String, String)> {
         let mut list = Vec::new();
         let mut add = |name: &str, value: String| list.push((name.to_string(), value));
 
@@ -19,7 +19,7 @@ impl Replication {
                 add("role", "slave".into());
                 add("master_host", of.host.clone());
                 add("master_port", of.port.to_string());
-                upstream.info(now, config, &mut add);
+                upstream.info(now, config, started_empty, &mut add);
             }
             _ => add("role", "master".into()),
         }
@@ -90,17 +90,22 @@ impl Replication {
 
 impl Upstream {
     /// The priority that sentinels see.
-    pub(super) fn priority(&self, config: &Config) -> u32 {
-        let sync_state = match (self.has_position(), self.pairing.has_asked && !self.pairing.has_synced) {
-            (false, _) => SyncState::NoPosition,
-            (true, true) => SyncState::NotAccepted,
-            (true, false) => SyncState::Plausible,
+    pub(super) fn priority(&self, config: &Config, started_empty: bool) -> u32 {
+        let is_waiting = self.has_position() && self.pairing.has_asked && !self.pairing.has_synced;
+        // Nothing suggests that the files of a restarted replica are from another master than its own.
+        let has_own_files = self.pairing.is_from_start && !started_empty;
+        let sync_state = if is_waiting && !has_own_files {
+            SyncState::NotAccepted
+        } else if started_empty && self.has_only_loaded_data() {
+            SyncState::Empty
+        } else {
+            SyncState::Plausible
         };
         // An incomplete replica reports priority 0, so that sentinels never promote it.
         advertised_priority(if self.incomplete { 0 } else { config.replica_priority }, sync_state)
     }
 
-    fn info(&self, now: Millis, config: &Config, add: &mut impl FnMut(&str, String)) {
+    fn info(&self, now: Millis, config: &Config, started_empty: bool, add: &mut impl FnMut(&str, String)) {
         let seconds_since = |then| now.since(then).as_secs().to_string();
         let state = self.link.state();
         let online = state == LinkState::Online;
@@ -132,7 +137,7 @@ impl Upstream {
         if !online {
             add("master_link_down_since_seconds", self.since_down.map_or("-1".into(), seconds_since));
         }
-        add("slave_priority", self.priority(config).to_string());
+        add("slave_priority", self.priority(config, started_empty).to_string());
         add("slave_read_only", u8::from(config.replica_read_only).to_string());
         add("replica_announced", u8::from(config.replica_announced).to_string());
     }

@@ -175,7 +175,8 @@ impl Context<'_> {
 
     fn log_priority(&mut self) {
         let Some(upstream) = &self.replication.upstream else { return };
-        let (reported, configured) = (upstream.priority(self.config), self.config.replica_priority);
+        let (reported, configured) =
+            (upstream.priority(self.config, self.activity.started_empty), self.config.replica_priority);
         if reported != configured {
             let text = format!(
                 "Reporting priority {reported} until synchronized. Redis would have reported {configured}."

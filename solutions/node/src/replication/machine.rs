@@ -24,6 +24,8 @@ pub struct Context<'a> {
 /// What replication must know of the rest of its host.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Activity {
+    /// The process loaded no data at its start.
+    pub started_empty: bool,
     /// A snapshot is being made or files are being loaded, so no other snapshot can start.
     pub is_saving: bool,
     /// A transaction is in progress, so a snapshot taken now would contain part of it.

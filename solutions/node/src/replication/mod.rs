@@ -114,8 +114,8 @@
 //! The `INFO` fields that a sentinel reads are those of Redis 7.0, with these exceptions:
 //!
 //! - `slave_priority` is 2147483647 while a new master has not accepted the replica's offset, at least 100
-//!   while the replica has no offset, and 0 after it has halted. So even a sentinel of Redis prefers a
-//!   replica that has the group's data.
+//!   from a start without data until the first synchronisation, and 0 after the replica has halted. So even a
+//!   sentinel of Redis prefers a replica that has the group's data.
 //! - A replica loads a snapshot as it arrives. So where Redis first receives a file and then reports
 //!   `loading:1` while it reads that file, this node reports it only if `key-load-delay` slows it down. It
 //!   serves its old data meanwhile, and does not reply `LOADING` to reads.

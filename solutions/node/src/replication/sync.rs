@@ -70,7 +70,7 @@ impl Context<'_> {
         };
 
         // A refusal only gives the sentinels time to promote this replica, so it is useless if they cannot.
-        let is_promotable = upstream.priority(self.config) > 0;
+        let is_promotable = upstream.priority(self.config, self.activity.started_empty) > 0;
 
         // A replica that was locked out or long gone may have missed the deletion of its keys. Our own
         // refusal also ends a connection, so this is decided only once.

@@ -49,6 +49,8 @@ pub(super) struct Upstream {
 /// A replica's sync history with its current master, across reconnects.
 #[derive(Default)]
 pub(super) struct Pairing {
+    /// The node has started as a replica of this master, and has not synchronised since.
+    pub(super) is_from_start: bool,
     /// The replica has sent `PSYNC`.
     pub(super) has_asked: bool,
     /// The replica has synchronised.
@@ -81,7 +83,7 @@ impl Upstream {
             keepalive: None,
             since_down: None,
             asked: false,
-            pairing: Pairing::default(),
+            pairing: Pairing { is_from_start: matches!(past, Past::Loaded { .. }), ..Pairing::default() },
         }
     }
 
@@ -145,6 +147,11 @@ impl Upstream {
     /// Whether the replica can ask for a partial resynchronisation.
     pub(super) fn has_position(&self) -> bool {
         !self.in_doubt && (self.synced || offer(&self.past).is_some())
+    }
+
+    /// Whether the data are still those that the node loaded at its start.
+    pub(super) fn has_only_loaded_data(&self) -> bool {
+        !self.synced && matches!(self.past, Past::Loaded { .. })
     }
 
     /// The position to send in `PSYNC`; `None` for a full resynchronisation.

@@ -5,9 +5,9 @@
 //!
 //! - The group's *lineage* lists the replication IDs of its masters. An ID enters it when the master reports
 //!   it, or a replica that has synchronised with the master.
-//! - A replica is *foreign* from its discovery, or from a report of other data, until it has synchronised or
-//!   reports an ID of the lineage. A restart from an AOF loses the ID, so only this flag then tells the
-//!   group's own replica from one that was moved in.
+//! - A replica is *foreign* from a report of other data until it has synchronised or reports an ID of the
+//!   lineage. A restart from an AOF loses the ID, so only this flag then tells the group's own replica from
+//!   one that was moved in. For a replica that the master has just listed, any unknown ID is such a report.
 
 use core_types::{Millis, Offset};
 
@@ -32,9 +32,10 @@ impl Sentinel {
             self.instance_mut(key).foreign = false;
         } else if is_in_lineage {
             self.instance_mut(key).foreign = false;
-        } else if self.has_other_data(node) {
+        } else if self.has_other_data(node) || (node.is_new && data.history.is_some()) {
             self.instance_mut(key).foreign = true;
         }
+        self.instance_mut(key).is_new = false;
     }
 
     /// Whether a replica's replication ID is the master's. Its link must be up, unless the master has failed

@@ -394,8 +394,8 @@ impl Sentinel {
 
         // What we know about the nodes' data outlives the switch. Otherwise a restart of the new master could
         // go unnoticed, and a replica with other data could be promoted next.
-        let replicas: Vec<(Endpoint, bool)> =
-            others.iter().map(|node| (node.at.clone(), node.foreign)).collect();
+        let replicas: Vec<(Endpoint, bool, bool)> =
+            others.iter().map(|node| (node.at.clone(), node.foreign, node.is_new)).collect();
         let (run_id, storage) = new.first().map(|new| (new.run_id, new.storage)).unwrap_or_default();
         self.master_mut(name).run_id = run_id;
 
@@ -404,9 +404,10 @@ impl Sentinel {
         }
         let key = self.renew_master(name, to.clone());
         self.instance_mut(key).storage = storage;
-        for (at, foreign) in replicas {
+        for (at, foreign, is_new) in replicas {
             if let Some(found) = self.add_replica(name, at) {
-                self.instance_mut(found).foreign = foreign;
+                let replica = self.instance_mut(found);
+                (replica.foreign, replica.is_new) = (foreign, is_new);
                 self.event(LogLevel::Notice, "+slave", found, "");
             }
         }

@@ -53,8 +53,10 @@ pub(crate) struct Instance {
     pub(crate) loading: bool,
     /// Whether the instance is running a `FAILOVER` command. `None` if unknown or unsupported.
     pub(crate) failing_over: Option<bool>,
-    /// Set for a replica that has never held the group's data, or has since been seen with other data.
+    /// Set for a replica that has been seen with other data than the group's.
     pub(crate) foreign: bool,
+    /// The master has listed this replica, which has not reported its data yet.
+    pub(crate) is_new: bool,
     // Reported by a replica.
     pub(crate) its_master: Option<Endpoint>,
     pub(crate) its_master_since: Millis,
@@ -103,6 +105,7 @@ impl Instance {
             loading: false,
             failing_over: None,
             foreign: false,
+            is_new: false,
             its_master: None,
             its_master_since: now,
             link_up: false,

@@ -106,12 +106,12 @@
 //!
 //! # Differences from Redis
 //!
-//! - **Replicas are chosen by their history first.** A sentinel remembers the replication IDs of its masters,
-//!   and compares offsets only within one history. The IDs are not in the file, so a sentinel that starts
-//!   while the master is down prefers the replicas whose link was up last.
-//! - **A replica that lacks the group's data ranks last**, whatever its priority. This is a replica that has
-//!   not synchronised with the master, or has restarted empty. If no other replica is suitable, it is
-//!   promoted, as in Redis.
+//! - **Offsets are compared only within one history.** A sentinel remembers the replication IDs of its
+//!   masters, and among replicas of equal priority it prefers the newest. The IDs are not in the file, so a
+//!   sentinel that starts while the master is down prefers the replicas whose link was up last.
+//! - **A replica that is known to lack the group's data ranks last**, whatever its priority. This is a
+//!   replica that is empty, or has reported another group's data. If no other replica is suitable, it is
+//!   promoted, as in Redis. A replica that has restarted from its own files keeps its priority.
 //! - **A master that restarts without loading any data** is subjectively down for up to 30 seconds, while a
 //!   read-only replica that followed it to the end still has keys and can be promoted. The sentinel may not
 //!   notice that a link broke in the master's last three seconds, or stalled after its last `INFO`. If both
@@ -122,8 +122,8 @@
 //!   loaded an older snapshot is kept, as in Redis, because that may be a restored backup. If the replicas
 //!   copy the empty master before one is chosen, the failover is aborted.
 //! - **Sentinels of Redis read no replication IDs.** For them, an `ha-server` replica reports
-//!   `slave_priority:2147483647` while a new master has not accepted its offset, and at least 100 while it
-//!   has no offset at all.
+//!   `slave_priority:2147483647` while a new master has not accepted its offset, and at least 100 from a
+//!   start without data until its first synchronisation.
 //! - **`SENTINEL FAILOVER name COORDINATED`** exists, as in Valkey 9. The sentinels' user needs `+failover`,
 //!   `+client|pause` and `+client|unpause` for it. Writes wait for at most `down-after-milliseconds` until
 //!   the replica has caught up.

@@ -1,4 +1,5 @@
-//! Choosing the replica to promote: first by the data that it holds, and then by the rules of chapter 5.
+//! Choosing the replica to promote. The rules of chapter 5 apply, except that a replica that is known to lack
+//! the group's data ranks last, and that offsets are compared only within one history.
 
 use core_types::{LogLevel, Millis, Offset, Position, RunId};
 
@@ -48,12 +49,15 @@ impl Sentinel {
     }
 
     fn shortlist(&self, name: &str) -> Shortlist {
-        let lineage = &self.masters[name].lineage;
-        let before_restart = self.survivor(name).map(|survivor| lineage.up_to(&survivor.data));
-        let lineage = before_restart.as_ref().unwrap_or(lineage);
-        let replicas: Vec<Replica> =
-            self.replicas(name).map(|replica| self.describe_data(lineage, replica)).collect();
-        shortlist(lineage, &replicas)
+        let whole = &self.masters[name].lineage;
+        let before_restart = self.survivor(name).map(|survivor| whole.up_to(&survivor.data));
+        let lineage = before_restart.as_ref().unwrap_or(whole);
+        let describe = |replica: &Instance| {
+            let described = self.describe_data(lineage, replica);
+            // If only the whole lineage has its history, the replica has copied the emptied master.
+            Replica { foreign: described.foreign || whole.locate(&replica.data).is_some(), ..described }
+        };
+        shortlist(lineage, &self.replicas(name).map(describe).collect::<Vec<_>>())
     }
 
     /// What is known about a replica's data. Replicas with the same replication ID follow one stream, so what
@@ -72,10 +76,14 @@ impl Sentinel {
         }
         data.keys = peers().map(|peer| peer.data.keys).fold(data.keys, u64::max);
         let is_eligible = |peer: &Instance| !peer.foreign && !peer.is_down() && peer.priority > 0;
+        let has_only_own_writes = |peer: &Instance| {
+            let was_promoted = peer.data.history.is_some_and(|history| history.earlier.is_some());
+            peer.role == Role::Master && peer.storage.started_empty && !was_promoted
+        };
         Replica {
             data,
             slave_repl_offset: replica.offset,
-            foreign: replica.foreign && !peers().any(is_eligible),
+            foreign: (replica.foreign && !peers().any(is_eligible)) || peers().any(has_only_own_writes),
             linked_at: peers().chain([replica]).filter_map(|peer| self.linked_at(peer)).max(),
         }
     }
@@ -89,19 +97,18 @@ impl Sentinel {
     /// The replica that would be promoted now. One that lacks the group's data is the last resort.
     pub(crate) fn choose_replica(&self, name: &str, trigger: Trigger) -> Option<Key> {
         let Shortlist { groups, ineligible } = self.shortlist(name);
-        self.first_suitable(name, trigger, &groups)
-            .or_else(|| self.best_ineligible(name, trigger, &ineligible))
+        self.best_of(name, trigger, &groups).or_else(|| self.best_ineligible(name, trigger, &ineligible))
     }
 
     /// Whether chapter 5's rules allow the promotion of the replica with this index.
     pub(super) fn is_promotable(&self, name: &str, index: usize) -> bool {
-        self.first_suitable(name, Trigger::Automatic, &[vec![(index, Offset(0))]]).is_some()
+        self.best_in(name, Trigger::Automatic, &[(index, Offset(0))]).is_some()
     }
 
     /// Logs which replica Redis would have promoted, if that is not the `chosen` one.
     pub(super) fn log_other_choice(&mut self, name: &str, chosen: Key) {
-        let all = self.replicas(name).map(|replica| replica.offset).enumerate().collect();
-        let by_offset = self.first_suitable(name, Trigger::Automatic, &[all]);
+        let all: Vec<_> = self.replicas(name).map(|replica| replica.offset).enumerate().collect();
+        let by_offset = self.best_in(name, Trigger::Automatic, &all);
         if let Some(other) = by_offset.filter(|key| *key != chosen && self.masters[name].handover.is_none()) {
             let (chosen, other) = (self.name_of(chosen), self.name_of(other));
             let text = format!(
@@ -125,24 +132,28 @@ impl Sentinel {
         };
         let replicas: Vec<Replica> = ineligible.iter().map(describe).collect();
         let Shortlist { mut groups, ineligible: empty } = shortlist(&no_lineage, &replicas);
-        groups.push(empty.iter().map(|(index, _)| (*index, Offset(0))).collect());
         groups.iter_mut().flatten().for_each(|(index, _)| *index = ineligible[*index].0);
-        self.first_suitable(name, trigger, &groups)
+        let empty: Vec<_> = empty.iter().map(|(index, _)| (ineligible[*index].0, Offset(0))).collect();
+        self.best_of(name, trigger, &groups).or_else(|| self.best_in(name, trigger, &empty))
     }
 
-    /// Applies chapter 5's rules to each group in turn, until one has a suitable replica.
-    fn first_suitable(&self, name: &str, trigger: Trigger, groups: &[Vec<(usize, Offset)>]) -> Option<Key> {
+    /// The suitable replica with the best priority. Among equal priorities, an earlier group wins.
+    fn best_of(&self, name: &str, trigger: Trigger, groups: &[Vec<(usize, Offset)>]) -> Option<Key> {
+        let best = groups.iter().filter_map(|group| self.best_in(name, trigger, group));
+        best.min_by_key(|key| self.instance(*key).priority)
+    }
+
+    /// Applies chapter 5's rules to replicas whose offsets can be compared.
+    fn best_in(&self, name: &str, trigger: Trigger, group: &[(usize, Offset)]) -> Option<Key> {
         let master = &self.masters[name];
         let situation =
             Situation { master_down_since: self.outage_began(name), down_after: master.settings.down_after };
-        groups.iter().find_map(|group| {
-            let candidates: Vec<Candidate> = group
-                .iter()
-                .map(|(index, offset)| self.candidate(master.replicas[*index], *offset, trigger))
-                .collect();
-            let chosen = choose(self.now, &situation, &candidates, &self.periods)?;
-            Some(master.replicas[group[chosen].0])
-        })
+        let candidates: Vec<Candidate> = group
+            .iter()
+            .map(|(index, offset)| self.candidate(master.replicas[*index], *offset, trigger))
+            .collect();
+        let chosen = choose(self.now, &situation, &candidates, &self.periods)?;
+        Some(master.replicas[group[chosen].0])
     }
 
     pub(super) fn candidate(&self, key: Key, offset: Offset, trigger: Trigger) -> Candidate {

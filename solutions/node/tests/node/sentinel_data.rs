@@ -239,6 +239,52 @@ fn an_empty_replica_ranks_last_and_the_log_names_the_choice_of_redis() {
     assert!(has_logged(&network, "Redis would have promoted 127.0.0.1:7001"), "{:#?}", network.log);
 }
 
+#[test]
+fn a_preferred_replica_that_has_restarted_from_its_files_wins_against_a_stale_one() {
+    for case @ (persistence, is_known) in [(AOF, true), (AOF, false), (RDB, true), (RDB, false)] {
+        let mut network = group(NO_FILES);
+        let preferred = format!("{persistence}\nreplicaof 127.0.0.1 {MASTER}\nreplica-priority 10");
+        network.start(7002, &preferred);
+        network.pass(11_000);
+        network.cut(MASTER, REPLICA);
+        network.call_on_new_conn(MASTER, "SET order shipped");
+        network.pass(2000);
+        save(&mut network, 7002);
+        network.kill(7002);
+        // The backlog no longer has the replica's position, and the snapshot does not come in time.
+        network.call_on_new_conn(MASTER, "CONFIG SET repl-diskless-sync-delay 100 repl-backlog-size 16384");
+        for _ in 0..5 {
+            network.call_on_new_conn(MASTER, &format!("SET filler {}", "x".repeat(20_000)));
+            network.pass(100);
+        }
+        network.start(7002, &preferred);
+        network.pass(1000);
+        if !is_known {
+            network.call_on_new_conn(SENTINEL, "SENTINEL RESET shop");
+        }
+        network.pass(2000);
+        assert_eq!(network.info(7002, "master_link_status"), "down", "{case:?}");
+        assert_eq!(network.info(7002, "slave_priority"), "10", "{case:?}");
+        network.kill(MASTER);
+        network.pass(9000);
+        assert_eq!(named_master(&mut network), 7002, "{case:?}: {:#?}", network.log);
+        assert!(has(&mut network, 7002, "order", "shipped"), "{case:?}");
+    }
+}
+
+#[test]
+fn a_preferred_replica_that_has_restarted_as_an_empty_master_loses_despite_new_writes() {
+    let mut network = group(NO_FILES);
+    network.start(7002, &format!("replicaof 127.0.0.1 {MASTER}\nreplica-priority 10"));
+    network.pass(11_000);
+    network.kill(MASTER);
+    lose_disk(&mut network, 7002);
+    network.start(7002, NO_FILES);
+    network.call_on_new_conn(7002, "SET new 1");
+    network.pass(9000);
+    assert_eq!(named_master(&mut network), REPLICA, "{:#?}", network.log);
+}
+
 /// Restarts the master without data, and checks that neither the sentinel nor the replica resists. The
 /// snapshot is delayed, so that the sentinel sees the replica's old keys.
 fn assert_empty_restart_is_accepted(network: &mut Network, meanwhile: impl FnOnce(&mut Network)) {

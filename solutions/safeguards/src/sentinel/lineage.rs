@@ -72,7 +72,7 @@ pub struct Replica {
     pub data: Dataset,
     /// The last offset that the node reported as a replica, in any history. Redis compares only this value.
     pub slave_repl_offset: Offset,
-    /// The replica has never held the group's data, or has since been seen with other data.
+    /// The replica has been seen with other data than the group's.
     pub foreign: bool,
     /// When the replica's link was last up. `None` if it never was, or if the replica follows another master.
     pub linked_at: Option<Millis>,
@@ -105,31 +105,38 @@ pub struct Shortlist {
     pub ineligible: Vec<(usize, Ineligible)>,
 }
 
-/// Groups the replicas by history. The sentinel promotes from the first group with a suitable replica.
+/// Groups the replicas by history. The sentinel promotes the suitable replica with the best priority, and the
+/// order of the groups decides between equal priorities.
 ///
 /// 1. Histories of the lineage come first, the newest first. A replica that has branched off one of them,
 ///    such as a restarted master, counts up to the branch point.
 /// 2. Other histories follow, because the sentinel may have missed a change of ID. The one whose link was up
 ///    last comes first, and then the one with the most keys.
 ///
-/// A `foreign` replica outside the lineage is ineligible, unless the master has reported that it has no keys.
-/// A replica outside the lineage that is not `foreign` is ineligible only if it is empty, and either the
-/// master had keys or the replica has never been connected.
+/// A `foreign` replica outside the lineage is ineligible. So is an empty replica without the newest history,
+/// if the master had keys, or if the replica is outside the lineage and has never been connected.
 pub fn shortlist(lineage: &Lineage, replicas: &[Replica]) -> Shortlist {
     // <safeguard lineage shortlist>
     let mut known: BTreeMap<Reverse<usize>, Vec<_>> = BTreeMap::new();
     let mut unknown: BTreeMap<Option<ReplId>, Vec<_>> = BTreeMap::new();
     let mut ineligible = Vec::new();
-    let master_is_empty = !lineage.ids.is_empty() && lineage.keys == 0;
     for (index, Replica { data, foreign, linked_at, .. }) in replicas.iter().enumerate() {
-        if let Some((history, shared)) = lineage.locate(data) {
-            known.entry(Reverse(history)).or_default().push((index, (shared, data.offset)));
-        } else if *foreign && !master_is_empty {
-            ineligible.push((index, Ineligible::Foreign));
-        } else if !foreign && data.keys == 0 && (lineage.keys > 0 || linked_at.is_none()) {
-            ineligible.push((index, Ineligible::Emptied));
-        } else {
-            unknown.entry(data.history.map(|history| history.id)).or_default().push((index, data.offset));
+        let lacks_keys = data.keys == 0 && lineage.keys > 0;
+        match lineage.locate(data) {
+            // In the newest history, the keys may have been deleted since the master's last `INFO`.
+            Some((history, _)) if lacks_keys && history + 1 < lineage.ids.len() => {
+                ineligible.push((index, Ineligible::Emptied));
+            }
+            Some((history, shared)) => {
+                known.entry(Reverse(history)).or_default().push((index, (shared, data.offset)));
+            }
+            None if *foreign => ineligible.push((index, Ineligible::Foreign)),
+            None if lacks_keys || (data.keys == 0 && linked_at.is_none()) => {
+                ineligible.push((index, Ineligible::Emptied));
+            }
+            None => {
+                unknown.entry(data.history.map(|history| history.id)).or_default().push((index, data.offset));
+            }
         }
     }
     // Replicas with the same shared offset are ordered by their own offset.
@@ -138,10 +145,7 @@ pub fn shortlist(lineage: &Lineage, replicas: &[Replica]) -> Shortlist {
         group.iter().map(|(index, progress)| (*index, Offset(behind(progress)))).collect()
     });
     let mut unknown: Vec<Vec<(usize, Offset)>> = unknown.into_values().collect();
-    let evidence = |(index, _): &(usize, Offset)| {
-        let replica = &replicas[*index];
-        (!replica.foreign, replica.linked_at, replica.data.keys)
-    };
+    let evidence = |(index, _): &(usize, Offset)| (replicas[*index].linked_at, replicas[*index].data.keys);
     unknown.sort_by_key(|group| Reverse(group.iter().map(evidence).max()));
     Shortlist { groups: ranked.chain(unknown).collect(), ineligible }
     // </safeguard>
@@ -150,10 +154,10 @@ pub fn shortlist(lineage: &Lineage, replicas: &[Replica]) -> Shortlist {
 /// How a replica's data relate to its current master.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SyncState {
-    /// The replica has synchronised with this master, or has not yet offered its position to this master.
+    /// Nothing shows that the replica lacks its master's data. It may have loaded them from its files.
     Plausible,
-    /// The replica has no position in any stream.
-    NoPosition,
+    /// The replica has started without data, and has not synchronised since.
+    Empty,
     /// The replica has a position from another master, and this master has not accepted that position.
     NotAccepted,
 }
@@ -164,15 +168,15 @@ pub const NOT_ACCEPTED_PRIORITY: u32 = i32::MAX.unsigned_abs();
 /// The `slave_priority` that a replica reports in `INFO`. Redis Sentinel ignores replication IDs, so the
 /// priority is the only way to make it prefer other replicas.
 ///
-/// A replica without a position reports offset 1, which ranks it last unless its priority is better than the
-/// default of 100. So it reports at least 100. A replica whose position was not accepted may have any offset,
-/// so it reports [`NOT_ACCEPTED_PRIORITY`]. Priority 0 always stays 0.
+/// An empty replica reports offset 1, which ranks it last unless its priority is better than the default of
+/// 100. So it reports at least 100. A replica whose position was not accepted may have any offset, so it
+/// reports [`NOT_ACCEPTED_PRIORITY`]. Priority 0 always stays 0.
 pub fn advertised_priority(configured: u32, state: SyncState) -> u32 {
     // <safeguard lineage advertised_priority>
     match state {
         _ if configured == 0 => 0,
         SyncState::Plausible => configured,
-        SyncState::NoPosition => configured.max(100),
+        SyncState::Empty => configured.max(100),
         SyncState::NotAccepted => NOT_ACCEPTED_PRIORITY,
     }
     // </safeguard>

@@ -11,7 +11,7 @@
 //! - [`QUORUM`] and [`ONLY_MASTERS`]: ODOWN applies only to a master that a quorum really considered down;
 //! - [`LEGAL`] and [`BEST`]: the chosen replica was eligible, and there was no better one;
 //! - [`HAS_DATA`] and [`ONE_HISTORY`]: the chosen replica has the group's data, and did not win with an
-//!   offset from another history;
+//!   offset from another history. A better priority excuses other or older data, but not an empty replica;
 //! - [`CAUGHT_UP`]: in a coordinated failover, the new master has the old master's whole stream.
 //!
 //! A failover that an operator forces has no election, so the rules about leaders do not apply to its epoch.
@@ -73,7 +73,7 @@ pub const BEST: Rule = "the best eligible replica is promoted";
 pub const HAS_DATA: Rule = "a node without the group's data never takes over while an eligible one has them";
 /// See the [module](self).
 pub const ONE_HISTORY: Rule =
-    "a replica of the master's history is never passed over for one of an older history";
+    "a replica of the master's history is never passed over for an older one without a better priority";
 /// See the [module](self).
 pub const CAUGHT_UP: Rule = "a replica that is behind its master never takes over in a coordinated failover";
 

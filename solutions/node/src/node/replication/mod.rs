@@ -52,6 +52,7 @@ impl Node {
     #[inline]
     fn activity(&self) -> Activity {
         Activity {
+            started_empty: self.persistence.started_empty,
             is_saving: self.persistence.is_busy(),
             in_transaction: self.propagation.in_unit(),
             is_paused: self.is_paused(),

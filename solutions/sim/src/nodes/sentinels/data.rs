@@ -136,14 +136,22 @@ impl DataRecord {
             !self.other_data_was_reloaded
                 || holder.history.is_some_and(|its| its.earlier.is_some() || is_shared(its.id))
         };
+        // The priority is the operator's choice, and `INFO` does not always show that keys are another
+        // group's. It does show that a replica is empty.
+        let has_other_data =
+            world.host_at(&chosen.at.host).is_some_and(|it| self.with_other_data.contains(&it));
+        let is_outranked = |holder: &WatchedReplica| chosen.priority < holder.priority;
         if self.holds_data(world, chosen) == Some(false)
-            && let Some(holder) = holders.clone().find(is_recognisable)
+            && let Some(holder) = holders
+                .clone()
+                .filter(|holder| !(has_other_data && is_outranked(holder)))
+                .find(is_recognisable)
         {
             return Err(Broken::new(HAS_DATA, format!("{} was chosen, not {}", chosen.at, holder.at)));
         }
         let is_current = |replica: &WatchedReplica| replica.history.is_some_and(|its| its.id == history.id);
         let is_older = chosen.history.is_some_and(|its| self.born.get(&its.id) < self.born.get(&history.id));
-        match holders.find(|other| is_current(other)) {
+        match holders.find(|other| is_current(other) && !is_outranked(other)) {
             Some(other) if is_older && !watched.has_restarted() => {
                 let detail = format!(
                     "{} at {} was chosen, not {} at {}",

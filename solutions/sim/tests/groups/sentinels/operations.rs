@@ -234,6 +234,11 @@ impl Run {
         };
         let waiting = find(LinkState::Handshake(Step::Psync), false);
         let Some((waiting, online)) = waiting.zip(find(LinkState::Online, true)) else { return Ok(()) };
+        // A replica cannot know that the files which it has loaded are not the group's.
+        let info = self.order(world, waiting, "INFO")?;
+        if info.contains("started_empty:0") && info.contains("master_link_down_since_seconds:-1") {
+            return Ok(());
+        }
         let mut rank = |host| {
             let info = self.order(world, host, "INFO replication")?;
             let field = |name| info.lines().find_map(|line| line.strip_prefix(name)?.parse::<u64>().ok());

@@ -147,6 +147,25 @@ fn a_failover_prefers_a_replica_that_has_synced() {
 }
 
 #[test]
+fn a_replica_that_has_restarted_from_its_aof_keeps_its_priority() {
+    together(mixed(), |(sentinel, nodes)| {
+        let (mut master, other) = pair(*nodes);
+        let options = ["--replica-priority", "10", "--appendonly", "yes"];
+        let mut preferred = Server::start_replica(*nodes, &master, &options);
+        preferred.wait_for_info("aof_rewrite_scheduled", "0");
+        preferred.wait_for_info("aof_rewrite_in_progress", "0");
+        let sentinel = watch(*sentinel, &master, 2);
+        sentinel.ok(&format!("SENTINEL SET {WATCHED} down-after-milliseconds 30000"));
+        master.kill();
+        preferred.restart_at(preferred.port(), &[]);
+        wait::until("the restart to be noticed", || sentinel.log().contains("+reboot slave"));
+        sentinel.ok(&format!("SENTINEL SET {WATCHED} down-after-milliseconds 2000"));
+        wait::until("a promotion", || is_master(&preferred) || is_master(&other));
+        assert!(is_master(&preferred), "{}", sentinel.log());
+    });
+}
+
+#[test]
 fn a_master_that_restarts_empty_is_replaced() {
     assert!(!keeps_emptied_master(Kind::Ours, Kind::Ours));
 }
