@@ -2,7 +2,7 @@ use super::crc64::crc64;
 use super::input::Input;
 use super::value_builder::Builder;
 use super::write::{kind_of, write_libraries, write_value};
-use super::{Options, RdbErrorKind, VALKEY_VERSION, VERSION, WITH_META, kind, opcode};
+use super::{Options, RdbErrorKind, VALKEY_VERSION, VERSION, kind, opcode};
 use crate::{Keyspace, Libraries, Library, Value};
 
 /// The size of the footer: the RDB version and the checksum.
@@ -103,7 +103,7 @@ pub fn restore(payload: &[u8], keyspace: &Keyspace) -> Result<Value, BadDump> {
     let (&code, rest) = body.split_first().ok_or(BadDump::Format(RdbErrorKind::Truncated))?;
     let version = version_of(payload);
     if code == opcode::KEY_META && version < VALKEY_VERSION {
-        return Err(BadDump::Unsupported(WITH_META));
+        return Err(BadDump::Unsupported("value with metadata of a module"));
     }
     if !kind::is_known(code, version) {
         return Err(match kind::name(code, version) {

@@ -1,9 +1,8 @@
 use core_types::{Millis, Offset, ReplId};
 
 use super::input::Input;
-use super::skipped_opcodes::{self, Meta, Part};
 use super::value_builder::Builder;
-use super::{Aux, FIRST_CHECKSUM_VERSION, RdbError, RdbErrorKind, VALKEY_VERSION, WITH_META, kind, opcode};
+use super::{Aux, FIRST_CHECKSUM_VERSION, RdbError, RdbErrorKind, VALKEY_VERSION, kind, opcode};
 use crate::access_stats::AccessStats;
 use crate::value::Digits;
 use crate::{Compact, Keyspace, Library, Str, Usage, Value, parse_i64};
@@ -58,9 +57,6 @@ pub struct Loader {
     expired: u64,
     /// Empty collections: the first ten keys, and the total count.
     empty: (Vec<Vec<u8>>, u64),
-    passed_over: Vec<&'static str>,
-    /// Module metadata for the next key.
-    meta: Meta,
     half_imported: bool,
     slot_states: String,
     failed: Option<RdbError>,
@@ -92,13 +88,8 @@ enum State {
     Idle,
     Frequency,
     Library,
-    /// Items to skip.
-    Parts(&'static [Part]),
-    MetaCount,
-    MetaClass,
-    ModuleId,
-    ModuleItem,
-    ModuleValue(Part),
+    /// This many lengths are left of a size hint, which our tables do not need.
+    SizeHint(u8),
     Key {
         kind: u8,
     },
@@ -113,9 +104,6 @@ enum State {
     Checksum,
     End,
 }
-
-/// The name used in the log for code that does not say which library it is.
-const WITHOUT_HEADER: &str = "function libraries without a valid header";
 
 /// Large input is processed in slices of this size, to avoid copying all of it at once.
 const SLICE: usize = 64 * 1024;
@@ -140,8 +128,6 @@ impl Loader {
             loaded: 0,
             expired: 0,
             empty: (Vec::new(), 0),
-            passed_over: Vec::new(),
-            meta: Meta::default(),
             half_imported: false,
             slot_states: String::new(),
             failed: None,
@@ -218,11 +204,6 @@ impl Loader {
         self.input.position()
     }
 
-    /// The kinds of unsupported content that have been skipped so far.
-    pub fn passed_over(&self) -> &[&'static str] {
-        &self.passed_over
-    }
-
     /// True if the file was written during a slot import, so that some keys of those slots are missing.
     pub fn is_half_imported(&self) -> bool {
         self.half_imported
@@ -257,7 +238,7 @@ impl Loader {
                 }
                 None => None,
             },
-            State::Opcode => self.input.bytes().map(|[code]| self.after_opcode(code)).transpose()?,
+            State::Opcode => self.input.bytes().map(|[code]| after_opcode(code, self.version)).transpose()?,
             State::AuxName => self.input.string()?.map(|name| State::AuxValue { name }),
             State::AuxValue { name } => self.input.string()?.map(|value| {
                 store_aux(&mut self.aux, name, &value);
@@ -285,38 +266,11 @@ impl Loader {
                 self.expire_at = Some(Millis::from_secs(i32::from_le_bytes(bytes).max(0) as u64));
                 State::Opcode
             }),
-            State::Library => self.input.string()?.map(|code| {
-                match Library::parse(&code.to_vec()) {
-                    Some(library) => self.keyspace.libraries.extend([library]),
-                    None => self.note_skipped(WITHOUT_HEADER),
-                }
-                State::Opcode
-            }),
-            State::Parts([]) => Some(State::Opcode),
-            State::Parts([part, rest @ ..]) => {
-                skipped_opcodes::skip(&mut self.input, *part)?.map(|length| match (part, length) {
-                    (Part::HasDescription, 0) => State::Parts(skipped_opcodes::NOT_DESCRIBED),
-                    (Part::HasDescription, _) => State::Parts(skipped_opcodes::DESCRIBED),
-                    _ => State::Parts(rest),
-                })
-            }
-            State::MetaCount => self.input.length()?.map(|count| {
-                self.meta.left = count;
-                self.after_module()
-            }),
-            State::MetaClass => self.input.bytes().map(|class| {
-                self.meta.begin_class(u32::from_le_bytes(class));
-                State::ModuleItem
-            }),
-            State::ModuleId => self.input.length()?.map(|_| State::ModuleItem),
-            State::ModuleItem => match self.input.length()? {
-                Some(0) => Some(self.after_module()),
-                Some(code) => Some(State::ModuleValue(skipped_opcodes::of_module(code)?)),
-                None => None,
-            },
-            State::ModuleValue(part) => {
-                skipped_opcodes::skip(&mut self.input, *part)?.map(|_| State::ModuleItem)
-            }
+            State::Library => self.input.string()?.map(|code| self.add_library(&code)).transpose()?,
+            State::SizeHint(left) => self
+                .input
+                .length()?
+                .map(|_| if *left > 1 { State::SizeHint(*left - 1) } else { State::Opcode }),
             State::Key { kind } => self.input.string()?.map(|key| {
                 let build = Builder::new(*kind, &self.keyspace).expect("the type was checked");
                 State::Value { key, build }
@@ -389,31 +343,11 @@ impl Loader {
         Ok(())
     }
 
-    fn after_opcode(&mut self, code: u8) -> Result<State, RdbErrorKind> {
-        match code {
-            opcode::FUNCTION_PRE_GA => self.note_skipped(WITHOUT_HEADER),
-            opcode::SLOT_IMPORT if self.version >= VALKEY_VERSION => return Err(RdbErrorKind::HalfImported),
-            opcode::KEY_META => {
-                self.note_skipped("data of modules");
-                return Ok(State::MetaCount);
-            }
-            opcode::MODULE_AUX => self.note_skipped("data of modules"),
-            opcode::END if self.version < FIRST_CHECKSUM_VERSION => return Ok(State::End),
-            _ if std::mem::take(&mut self.meta.needed) => return Ok(State::Unsupported { name: WITH_META }),
-            _ => {}
-        }
-        after_opcode(code, self.version)
-    }
-
-    /// The state after one module's data: another module's metadata may follow.
-    fn after_module(&self) -> State {
-        if self.meta.left > 0 { State::MetaClass } else { State::Opcode }
-    }
-
-    fn note_skipped(&mut self, what: &'static str) {
-        if !self.passed_over.contains(&what) {
-            self.passed_over.push(what);
-        }
+    fn add_library(&mut self, code: &Str) -> Result<State, RdbErrorKind> {
+        let library = Library::parse(&code.to_vec())
+            .ok_or(RdbErrorKind::UnsupportedPart("a function library without a valid header"))?;
+        self.keyspace.libraries.extend([library]);
+        Ok(State::Opcode)
     }
 }
 
@@ -434,15 +368,23 @@ fn after_opcode(code: u8, version: u32) -> Result<State, RdbErrorKind> {
     Ok(match code {
         opcode::AUX => State::AuxName,
         opcode::SELECT_DB => State::SelectDb,
-        opcode::RESIZE_DB => State::Parts(skipped_opcodes::SIZES),
-        opcode::SLOT_INFO => State::Parts(skipped_opcodes::SLOT_INFO),
+        // The numbers of keys and of expiries. A slot's hint begins with the slot.
+        opcode::RESIZE_DB => State::SizeHint(2),
+        opcode::SLOT_INFO => State::SizeHint(3),
         opcode::EXPIRE_MILLIS => State::ExpireMillis,
         opcode::EXPIRE_SECONDS => State::ExpireSeconds,
         opcode::IDLE => State::Idle,
         opcode::FREQ => State::Frequency,
         opcode::FUNCTION2 => State::Library,
-        opcode::FUNCTION_PRE_GA => State::Parts(skipped_opcodes::FUNCTION_PRE_GA),
-        opcode::MODULE_AUX => State::ModuleId,
+        opcode::FUNCTION_PRE_GA => {
+            return Err(RdbErrorKind::UnsupportedPart(
+                "a function library of a release candidate of Redis 7.0",
+            ));
+        }
+        opcode::SLOT_IMPORT if version >= VALKEY_VERSION => return Err(RdbErrorKind::HalfImported),
+        opcode::MODULE_AUX => return Err(RdbErrorKind::UnsupportedPart("the data of a module")),
+        opcode::KEY_META => return Err(RdbErrorKind::UnsupportedPart("a module's metadata for a key")),
+        opcode::END if version < FIRST_CHECKSUM_VERSION => State::End,
         opcode::END => State::Checksum,
         _ if kind::is_known(code, version) => State::Key { kind: code },
         _ => match kind::name(code, version) {

@@ -9,7 +9,8 @@
 //! may have any length, as in Redis.
 //!
 //! A value of an unsupported type, such as a stream, causes an error that names its key. Function libraries
-//! are kept. Module data are skipped, and [`Loader::passed_over`] lists what was skipped for the log.
+//! are kept. The data of a module cause an error too, because the next save would replace the file without
+//! them.
 //!
 //! # Versions
 //!
@@ -29,8 +30,9 @@
 //!   refused a partial resynchronisation. Redis ignores the field.
 //! - Redis refuses every file and every `DUMP` payload of a version newer than its own.
 //! - Strings are not compressed when they are written (Redis: those above 20 bytes, with LZF).
-//! - Function libraries are loaded without being compiled. Those in the format of Redis 7.0's release
-//!   candidates are skipped, with a warning in the log.
+//! - Function libraries are loaded without being compiled.
+//! - A file is refused if it has a function library in the format of Redis 7.0's release candidates, which
+//!   Redis 7.0 converts, or a module's optional metadata for a key, which Redis 8.6 drops.
 
 mod crc64;
 mod dump;
@@ -38,7 +40,6 @@ mod input;
 mod listpack;
 mod load;
 mod lzf;
-mod skipped_opcodes;
 mod value_builder;
 mod write;
 mod ziplist;
@@ -108,9 +109,6 @@ mod opcode {
     pub(super) const SELECT_DB: u8 = 254;
     pub(super) const END: u8 = 255;
 }
-
-/// The name used in errors for a key with module metadata that must not be dropped.
-const WITH_META: &str = "value with metadata of a module";
 
 /// Types of values.
 mod kind {
@@ -220,6 +218,8 @@ pub enum RdbErrorKind {
         /// The key.
         key: Vec<u8>,
     },
+    /// Something other than a key that cannot be kept, and its description.
+    UnsupportedPart(&'static str),
     /// Slots that were being imported when the file was written: some of their keys are still missing.
     HalfImported,
     /// An invalid length or string encoding, with its first byte.
@@ -234,8 +234,6 @@ pub enum RdbErrorKind {
     Database(u64, usize),
     /// A key appears twice in one database.
     DuplicateKey,
-    /// An unknown item type in module data.
-    ModuleItem(u64),
     /// A checksum mismatch: the stored and the computed value.
     Checksum(u64, u64),
     /// The file ends too early.
@@ -261,6 +259,7 @@ impl fmt::Display for RdbErrorKind {
                 let key = core_types::show_bytes(key);
                 write!(f, "key \"{key}\" in database {db} is a {name}, a type that does not exist here")
             }
+            UnsupportedPart(what) => write!(f, "the snapshot holds {what}, which cannot be kept here"),
             HalfImported => f.write_str("slots whose migration was not complete when this was written"),
             Length(byte) => write!(f, "invalid length or string encoding 0x{byte:02x}"),
             TooLong(claimed, limit) => write!(f, "a string claims {claimed} bytes, the limit is {limit}"),
@@ -272,7 +271,6 @@ impl fmt::Display for RdbErrorKind {
             }
             Database(db, databases) => write!(f, "database {db} of a server with {databases} databases"),
             DuplicateKey => f.write_str("duplicate key"),
-            ModuleItem(code) => write!(f, "unknown item {code} in module data"),
             Checksum(stored, computed) => {
                 write!(f, "RDB CRC error: expected {stored:016x}, found {computed:016x}")
             }

@@ -82,34 +82,22 @@ fn error(bytes: &[u8]) -> RdbErrorKind {
 #[test]
 fn every_opcode_is_parsed_or_skipped() {
     let body = [
-        // An unknown auxiliary field, and a function library without a header.
+        // An unknown auxiliary field.
         &b"\xfa\x03foo\x03bar"[..],
-        b"\xf5\x04code",
-        // Functions in the pre-release format: name, engine, optional description, code.
-        b"\xf6\x01n\x01e\x00\x04code",
-        b"\xf6\x01n\x01e\x01\x04desc\x04code",
-        // Module data: the ID, an unsigned and a signed integer, a string, a float, a double, and the end.
-        b"\xf7\x81\x01\x02\x03\x04\x05\x06\x07\x08",
-        b"\x02\x02\x01\x05\x05\x03\xff\x00\x00",
-        b"\x03\x00\x00\x80\x3f\x04\x00\x00\x00\x00\x00\x00\xf0\x3f\x00",
         // Database 1 with its size hints, a key with an idle time, and a key with an expiry in seconds and an
         // LFU counter.
         b"\xfe\x01\xfb\x02\x01",
         // The size of a slot, as Redis 7.4 writes it in a cluster.
         b"\xf4\x41\x00\x02\x01",
         b"\xf8\x0a\x00\x01a\x01x",
-        // Optional key metadata from two modules (Redis 8.6).
-        b"\xf3\x02\x01abc\x02\x07\x00\x09abc\x05\x01x\x00\x00\x01c\x01z",
         b"\xfd\x10\x00\x00\x00\xf9\x05\x00\x01b\xc0\x2a",
     ]
     .concat();
     let mut loader = Loader::new(2, 1, Options::default());
     loader.feed(&file(&body)).unwrap();
-    assert_eq!(loader.passed_over(), ["function libraries without a valid header", "data of modules"]);
     let (keyspace, _) = loader.finish().unwrap();
     assert_eq!(text(&keyspace, 1, "a"), "x");
     assert_eq!(text(&keyspace, 1, "b"), "42");
-    assert_eq!(text(&keyspace, 1, "c"), "z");
     assert_eq!(keyspace.db(1).get(b"b").unwrap().expire_at(), Some(Millis(16_000)));
 }
 
@@ -145,16 +133,14 @@ fn each_kind_of_corruption_has_its_own_error() {
         (b"VALKEY080\x19\x01h", UnknownOpcode(25)),
         (b"REDIS0014\x1b\x01s", Unsupported { name: "stream", db: 0, key: b"s".into() }),
         (b"REDIS0014\x1c\x01a", Unsupported { name: "sparse array", db: 0, key: b"a".into() }),
-        // Metadata from two modules, one of which must not be skipped.
-        (
-            b"REDIS0014\xf3\x02\x01abc\x02\x07\x00\x00abc\x05\x01x\x00\x00\x01k",
-            Unsupported { name: "value with metadata of a module", db: 0, key: b"k".into() },
-        ),
+        (b"REDIS0014\xf3\x01", UnsupportedPart("a module's metadata for a key")),
+        (b"REDIS0010\xf5\x04code", UnsupportedPart("a function library without a valid header")),
+        (b"REDIS0010\xf6\x01n", UnsupportedPart("a function library of a release candidate of Redis 7.0")),
         (b"REDIS0010\xfe\x02", Database(2, 2)),
         (b"REDIS0010\xfe\xc0", Length(0xc0)),
         (b"REDIS0010\x00\xc4", Length(0xc4)),
         (b"REDIS0010\x00\x82", Length(0x82)),
-        (b"REDIS0010\xf7\x01\x06", ModuleItem(6)),
+        (b"REDIS0010\xf7\x01", UnsupportedPart("the data of a module")),
         (b"REDIS0010\x00\xc3\x02\x06\x20\x05", Compression(BadLzf::BeforeStart)),
         (b"REDIS0010\x00\xc3\x01\x80\x1f\xff\xff\xff\x00", Compression(BadLzf::TooShort)),
         (b"REDIS0010\x00\x01a\x01x\x00\x01a\x01y", DuplicateKey),

@@ -90,6 +90,9 @@ fn rdb_advice(error: &RdbError) -> &'static str {
         RdbErrorKind::Unsupported { .. } => {
             ". Start redis-server with this file, delete the keys of that type, let it save, and start again"
         }
+        RdbErrorKind::UnsupportedPart(_) => {
+            ". Start the server that wrote this file, remove that part, let it save, and start again"
+        }
         RdbErrorKind::HalfImported => {
             ". Start the server that wrote this file, end or cancel the migration, and let it save again"
         }

@@ -366,11 +366,9 @@ impl Context<'_> {
             let error = rdb::RdbError { position: loader.position(), kind: rdb::RdbErrorKind::HalfImported };
             return Err(error.into());
         }
-        let passed_over = loader.passed_over().to_vec();
         let (empty, empty_count) = loader.empty_keys();
         let empty: Vec<String> = empty.iter().map(|key| core_types::show_bytes(key)).collect();
         let (keyspace, aux) = loader.finish()?;
-        self.log_skipped(&loading.name, &passed_over);
         for key in empty {
             self.warn(format!("{}: skipping empty key: {key}", loading.name));
         }
@@ -394,16 +392,6 @@ impl Context<'_> {
         }
         self.notice(text + ".");
         Ok(())
-    }
-
-    /// Warns about unsupported snapshot contents that were safe to skip, because they hold no keys.
-    pub(crate) fn log_skipped(&mut self, snapshot: &str, what: &[&str]) {
-        if !what.is_empty() {
-            let what = what.join(" and ");
-            self.warn(format!(
-                "{snapshot} holds {what}, which are not supported: files written from now on lack them"
-            ));
-        }
     }
 
     /// Replaces the data set with one from a file or from our master. The old one is freed in the background.

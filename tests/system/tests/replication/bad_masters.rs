@@ -118,6 +118,19 @@ fn a_truncated_snapshot_is_rejected() {
 }
 
 #[test]
+fn a_snapshot_with_the_data_of_a_module_halts_the_replica() {
+    let snapshot = b"REDIS0010\xf7\x01\x02\x02\x05\x04data\x00\xff\0\0\0\0\0\0\0\0";
+    let master =
+        answers_psync(full_resync(&[format!("${}\r\n", snapshot.len()).as_bytes(), snapshot].concat()));
+    let replica = Server::start(Kind::Ours, &[]);
+    replica.run("SET precious data");
+    follow(&replica, master.port());
+    replica.wait_for_log("the data of a module");
+    replica.wait_for_info("slave_priority", "0");
+    assert_eq!(replica.run("GET precious"), bulk("data"));
+}
+
+#[test]
 fn a_valid_snapshot_is_loaded() {
     let master = answers_psync(good_full_resync());
     let replica = Server::start(Kind::Ours, &[]);

@@ -27,7 +27,7 @@
 //!   append-only file.
 //! - In an append-only file, an unknown option, type or database stops the start, whereas Redis stops only
 //!   for an unknown command.
-//! - A snapshot with an unknown type halts the link, too. In Redis it ends the process.
+//! - A snapshot with an unknown type or a module's data halts the link, too. In Redis it ends the process.
 //! - Function libraries are kept but not compiled, so a change to them never fails: a library from the master
 //!   replaces one with the same name, and deleting a missing library has no effect.
 
@@ -60,6 +60,6 @@ impl Node {
 
 /// Would the master's next snapshot cause this error too? Other errors may come from one corrupt transfer.
 pub(super) fn is_permanent(error: &RdbError) -> bool {
-    use RdbErrorKind::{Database, UnknownOpcode, Unsupported};
-    matches!(error.kind, UnknownOpcode(_) | Unsupported { .. } | Database(..))
+    use RdbErrorKind::{Database, UnknownOpcode, Unsupported, UnsupportedPart};
+    matches!(error.kind, UnknownOpcode(_) | Unsupported { .. } | UnsupportedPart(_) | Database(..))
 }

@@ -60,7 +60,6 @@ impl Node {
     /// data. Returns the database that the stream has selected.
     fn swap_in(&mut self, Load { loader, error }: Load) -> Result<usize, String> {
         error.map_or(Ok(()), Err)?;
-        let passed_over = loader.passed_over().to_vec();
         self.replication_host.slot_states = loader.slot_states().to_string();
         let (keyspace, aux) = loader.finish().map_err(|error| error.to_string())?;
         if aux.started_empty && self.refuses_empty_master() {
@@ -70,11 +69,8 @@ impl Node {
                        that the sentinels can fail over. Redis would have loaded this snapshot";
             return Err(why.into());
         }
-        self.in_persistence(|context| {
-            context.log_skipped("The snapshot of our master", &passed_over);
-            // Cancel any snapshot in progress, because it reads the old data.
-            context.abandon_job();
-        });
+        // Cancel any snapshot in progress, because it reads the old data.
+        self.in_persistence(|context| context.abandon_job());
         self.in_persistence(|context| {
             context.replace_data(keyspace);
             context.restart_aof();
