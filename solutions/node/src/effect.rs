@@ -146,12 +146,16 @@ pub enum FileEffect {
         /// The path.
         name: String,
     },
-    /// Create an empty file, replacing any existing one. Produces no event on success.
+    /// Create an empty file. Produces no event on success.
     Create {
         /// The ID of the open file.
         file: FileId,
         /// The path.
         name: String,
+        /// The path of the file whose permissions the new one gets, if that file exists.
+        like: String,
+        /// A temporary file gets another name if its own is taken. Any other file replaces an existing one.
+        is_temporary: bool,
     },
     /// Open a file for appending. Produces no event on success. If an earlier `Truncate` of the file failed,
     /// it is retried first, and a second failure makes the open fail.

@@ -18,7 +18,7 @@
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
-use std::fs::{self, File, OpenOptions};
+use std::fs::{self, File};
 use std::io::{self, ErrorKind, Read, Seek, SeekFrom, Write};
 use std::path::Path;
 use std::rc::Rc;
@@ -28,8 +28,9 @@ use std::time::Duration;
 
 use node::{FileEffect, FileEvent, FileId};
 
+use crate::cluster_lock::ClusterLock;
 use crate::driver::Driver;
-use crate::{clock, reason};
+use crate::{clock, new_file, reason};
 
 /// Bytes of a file that are read and loaded at a time.
 const CHUNK_SIZE: usize = 64 * 1024;
@@ -83,11 +84,11 @@ enum Answer {
 type Event = FileEvent<'static>;
 
 impl Disk {
-    pub(crate) fn start() -> (Disk, Answers) {
+    pub(crate) fn start(cluster_lock: Option<ClusterLock>) -> (Disk, Answers) {
         let (jobs, queue) = mpsc::channel();
         let (answers, receiver) = tokio::sync::mpsc::channel(READ_AHEAD);
         let shared = Arc::<Shared>::default();
-        let worker = Worker { shared: Arc::clone(&shared), answers };
+        let worker = Worker { shared: Arc::clone(&shared), answers, cluster_lock: cluster_lock.into() };
         std::thread::spawn(move || worker.work(&queue));
         (Disk { jobs, count: Cell::default(), last: RefCell::default(), shared }, Answers { receiver })
     }
@@ -238,6 +239,7 @@ impl Answers {
 struct Worker {
     shared: Arc<Shared>,
     answers: tokio::sync::mpsc::Sender<(FileId, Answer)>,
+    cluster_lock: RefCell<Option<ClusterLock>>,
 }
 
 struct Open {
@@ -264,10 +266,16 @@ impl Worker {
                 let read = self.read(file, &name);
                 self.answer(file, read);
             }
-            FileEffect::Create { file, name } => {
-                self.open(file, name, File::options().write(true).create(true).truncate(true));
+            FileEffect::Create { file, name, like, is_temporary } => self.open(file, name, |name| {
+                if is_temporary {
+                    new_file::create_temporary(name, &like)
+                } else {
+                    new_file::create(name, &like)
+                }
+            }),
+            FileEffect::Open { file, name } => {
+                self.open(file, name, |name| File::options().write(true).open(name))
             }
-            FileEffect::Open { file, name } => self.open(file, name, File::options().write(true)),
             FileEffect::Append { file, bytes, sync } => {
                 self.with(file, |open| self.shared.append(open, &bytes, sync));
             }
@@ -285,7 +293,7 @@ impl Worker {
                 self.answer(file, synced.map_or_else(|error| failed(&error), |()| FileEvent::Synced));
             }
             FileEffect::Commit { file, to } => {
-                self.with(file, |open| commit(open, to.as_deref()).map(|()| FileEvent::Committed));
+                self.with(file, |open| self.commit(open, to.as_deref()).map(|()| FileEvent::Committed));
                 lock(&self.shared.open).remove(&file);
             }
             FileEffect::Discard { file } => {
@@ -305,9 +313,10 @@ impl Worker {
         let _ = self.answers.blocking_send((file, Answer::Event(event)));
     }
 
-    fn open(&self, file: FileId, name: String, options: &OpenOptions) {
+    /// Opens a file with `open`, which may change its name.
+    fn open(&self, file: FileId, mut name: String, open: impl FnOnce(&mut String) -> io::Result<File>) {
         let folder = Path::new(&name).parent().filter(|folder| !folder.as_os_str().is_empty());
-        let opened = folder.map_or(Ok(()), fs::create_dir_all).and_then(|()| options.open(&name));
+        let opened = folder.map_or(Ok(()), fs::create_dir_all).and_then(|()| open(&mut name));
         let too_long = lock(&self.shared.too_long).remove(&name);
         let opened = opened.and_then(|mut file| {
             if let Some(length) = too_long
@@ -337,6 +346,22 @@ impl Worker {
         self.answer(file, answer);
     }
 
+    fn commit(&self, open: &Open, to: Option<&str>) -> io::Result<()> {
+        open.file.sync_all()?;
+        let Some(to) = to else { return Ok(()) };
+        match &mut *self.cluster_lock.borrow_mut() {
+            Some(lock) => lock.across_rename(&open.file, to, || rename(&open.name, to))?,
+            None => rename(&open.name, to)?,
+        }
+        // A rename is durable only after its directory has been synced.
+        #[cfg(unix)]
+        {
+            let folder = Path::new(to).parent().filter(|folder| !folder.as_os_str().is_empty());
+            sync_folder(&File::open(folder.unwrap_or(Path::new(".")))?)?;
+        }
+        Ok(())
+    }
+
     fn read(&self, file: FileId, name: &str) -> Event {
         let mut opened = match File::open(name) {
             Ok(opened) => opened,
@@ -363,19 +388,6 @@ fn overwrite(name: &str, bytes: &[u8]) -> io::Result<Event> {
     let mut file = File::options().write(true).create(true).truncate(false).open(name)?;
     file.write_all(bytes)?;
     Ok(FileEvent::Written(bytes.len()))
-}
-
-fn commit(open: &Open, to: Option<&str>) -> io::Result<()> {
-    open.file.sync_all()?;
-    let Some(to) = to else { return Ok(()) };
-    rename(&open.name, to)?;
-    // A rename is durable only after its directory has been synced.
-    #[cfg(unix)]
-    {
-        let folder = Path::new(to).parent().filter(|folder| !folder.as_os_str().is_empty());
-        sync_folder(&File::open(folder.unwrap_or(Path::new(".")))?)?;
-    }
-    Ok(())
 }
 
 /// Succeeds also where a folder cannot be synced, as `fsyncFileDir` does in Redis's `util.c`.

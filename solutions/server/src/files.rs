@@ -1,6 +1,6 @@
 //! Files and directories that the configuration names.
 
-use std::fs::{File, OpenOptions, TryLockError};
+use std::fs::{File, OpenOptions};
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
@@ -121,27 +121,6 @@ pub(crate) fn check_sentinel_file(path: &str) -> Result<()> {
     ensure!(!path.is_empty(), "Sentinel needs config file on disk to save state");
     let opened = OpenOptions::new().append(true).open(path);
     opened.map(drop).map_err(os_error).context(format!("Sentinel config file {path} is not writable"))
-}
-
-/// Keeps other nodes from using the same cluster configuration file, until the returned file is dropped. The
-/// lock is on a separate file, because the configuration file is replaced on every write.
-pub(crate) fn lock_cluster_file(config: &Config) -> Result<Option<File>> {
-    if !config.cluster_enabled {
-        return Ok(None);
-    }
-    let name = full_path(&config.cluster_config_file);
-    let path = format!("{name}.lock");
-    let cannot = |error| os_error(error).context(format!("Can't lock the cluster config file {name}"));
-    // Windows cannot lock a file that is open only for appending.
-    let file = OpenOptions::new().create(true).write(true).truncate(false).open(path).map_err(cannot)?;
-    match file.try_lock() {
-        Ok(()) => Ok(Some(file)),
-        Err(TryLockError::WouldBlock) => Err(anyhow!(
-            "Sorry, the cluster configuration file {name} is already used by a different Redis Cluster node. Please make \
-             sure that different nodes use different cluster configuration files."
-        )),
-        Err(TryLockError::Error(error)) => Err(cannot(error)),
-    }
 }
 
 /// Changes to the configured working directory, and stores its absolute path in the configuration.

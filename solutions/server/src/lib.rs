@@ -36,6 +36,7 @@ mod allocator;
 mod bind;
 pub mod cli;
 mod clock;
+mod cluster_lock;
 mod connection;
 mod daemon;
 mod disk;
@@ -45,6 +46,7 @@ mod limits;
 mod listeners;
 mod log;
 mod meters;
+mod new_file;
 mod process_settings;
 #[cfg(feature = "proxy")]
 pub mod proxy;

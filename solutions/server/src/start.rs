@@ -11,6 +11,7 @@ use node::config::{Config, LoadError, Mode, NAME, VERSION};
 use tokio::task::{LocalSet, spawn_local};
 
 use crate::bind::Opened;
+use crate::cluster_lock::ClusterLock;
 use crate::disk::Disk;
 use crate::driver::Driver;
 use crate::listeners::Listeners;
@@ -102,7 +103,8 @@ fn run(mut config: Config, args: &[String], log: &Log) -> ExitCode {
     }
     log.forget_warnings();
     let Some(opened) = bind::open_all(&config, log) else { return ExitCode::FAILURE };
-    let _lock = match files::lock_cluster_file(&config) {
+    let lock = config.cluster_enabled.then(|| ClusterLock::acquire(&config.cluster_config_file));
+    let lock = match lock.transpose() {
         Ok(lock) => lock,
         Err(why) => {
             log.line(mark, LogLevel::Warning, &format!("{why:#}"));
@@ -130,7 +132,9 @@ fn run(mut config: Config, args: &[String], log: &Log) -> ExitCode {
     let watch_stdin = ends_with_parent() && !from_stdin && !in_background;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let code = match runtime {
-        Ok(runtime) => LocalSet::new().block_on(&runtime, serve(config, opened, log.clone(), watch_stdin)),
+        Ok(runtime) => {
+            LocalSet::new().block_on(&runtime, serve(config, opened, lock, log.clone(), watch_stdin))
+        }
         Err(error) => {
             log.line(mark, LogLevel::Warning, &format!("Cannot start: {error}"));
             1
@@ -158,7 +162,13 @@ fn announce(config: &Config, log: &Log, without_arguments: bool) {
 }
 
 /// Serves until the node asks to exit, and returns the exit code.
-async fn serve(config: Config, opened: Opened, log: Log, watch_stdin: bool) -> i32 {
+async fn serve(
+    config: Config,
+    opened: Opened,
+    lock: Option<ClusterLock>,
+    log: Log,
+    watch_stdin: bool,
+) -> i32 {
     let signals = Signals::new();
     let listeners = Rc::<Listeners>::default();
     if let Err(error) = listeners.open(opened) {
@@ -173,7 +183,7 @@ async fn serve(config: Config, opened: Opened, log: Log, watch_stdin: bool) -> i
     node.set_process_id(std::process::id());
     node.set_meters(Box::new(ProcessMeters::new()));
     node.set_host(Box::new(Process { listeners: Rc::clone(&listeners), log: log.clone(), oom_score: None }));
-    let (disk, answers) = Disk::start();
+    let (disk, answers) = Disk::start(lock);
     let driver = Driver::new(node, log.clone(), disk, listeners);
     driver.settle();
     spawn_local(answers.deliver(Rc::clone(&driver)));

@@ -94,6 +94,8 @@
 //! - `nodes.conf` is padded with spaces to whole disk blocks. A file of one block is overwritten in place, as
 //!   Redis 7.0 does at any size; a larger one is written to a new file and renamed. It is synced whenever
 //!   Redis syncs it, but in the background; see `node::cluster::nodes_conf`.
+//! - Redis 7.0 locks only `nodes.conf` against other nodes. On Unix we do too, and we also lock a separate
+//!   file, `nodes.conf.lock`.
 //! - An unknown flag in `nodes.conf` ends the process with an exit code; Redis aborts.
 
 mod arguments;

@@ -56,16 +56,17 @@ impl Node {
     /// Replaces a small file atomically, by writing a temporary file and renaming it.
     pub(super) fn replace_file(&mut self, file: FileId, path: &str, bytes: Bytes) {
         self.files.temporary.insert(file);
-        self.file(FileEffect::Create { file, name: temporary_name(path) });
+        let name = temporary_name(path, self.process.id);
+        self.file(FileEffect::Create { file, name, like: path.to_string(), is_temporary: true });
         self.file(FileEffect::Append { file, bytes, sync: false });
         self.file(FileEffect::Commit { file, to: Some(path.to_string()) });
     }
 }
 
 /// The path of a temporary file in the same directory as `path`, which may be a Windows path.
-fn temporary_name(path: &str) -> String {
+fn temporary_name(path: &str, pid: u32) -> String {
     let (folder, name) = path.rfind(['/', '\\']).map_or(("./", path), |index| path.split_at(index + 1));
-    format!("{folder}temp-{name}")
+    format!("{folder}temp-{pid}-{name}")
 }
 
 #[cfg(test)]
@@ -74,8 +75,8 @@ mod tests {
 
     #[test]
     fn a_temporary_file_is_in_the_folder_of_its_target() {
-        assert_eq!(temporary_name("nodes.conf"), "./temp-nodes.conf");
-        assert_eq!(temporary_name("/etc/redis/users.acl"), "/etc/redis/temp-users.acl");
-        assert_eq!(temporary_name(r"C:\redis\sentinel.conf"), r"C:\redis\temp-sentinel.conf");
+        assert_eq!(temporary_name("nodes.conf", 7), "./temp-7-nodes.conf");
+        assert_eq!(temporary_name("/etc/redis/users.acl", 7), "/etc/redis/temp-7-users.acl");
+        assert_eq!(temporary_name(r"C:\redis\sentinel.conf", 7), r"C:\redis\temp-7-sentinel.conf");
     }
 }

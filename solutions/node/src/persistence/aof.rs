@@ -263,10 +263,15 @@ impl Context<'_> {
         let file = self.file_ids.allocate();
         self.persistence.aof.file = Some(file);
         let path = self.aof_path(&name);
-        self.file(FileEffect::Create { file, name: path });
+        self.create_increment(file, path);
         // The increment must be durable before any manifest that lists it.
         self.write_piece(true);
         name
+    }
+
+    /// Creates the file of an increment. Each part has a new name, so it gets the manifest's permissions.
+    pub(super) fn create_increment(&mut self, file: FileId, name: String) {
+        self.file(FileEffect::Create { file, name, like: self.manifest_path(), is_temporary: false });
     }
 
     /// Flushes, fsyncs and closes the current increment.

@@ -189,7 +189,10 @@ impl Context<'_> {
         if let Some(failure) = &mut aof.failure {
             failure.is_closed = false;
         }
-        let exists = aof.exists;
-        self.file(if exists { FileEffect::Open { file, name } } else { FileEffect::Create { file, name } });
+        if aof.exists {
+            self.file(FileEffect::Open { file, name })
+        } else {
+            self.create_increment(file, name)
+        }
     }
 }

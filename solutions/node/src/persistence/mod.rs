@@ -17,6 +17,9 @@
 //! - With save points, `FLUSHALL` saves the RDB file after the commands that arrived together with it, so the
 //!   file can hold their keys. Redis saves an empty file at once, with the replication offset from before the
 //!   `FLUSHALL`.
+//! - A temporary file gets a random suffix if its name is taken. Redis overwrites the other file.
+//! - On Unix, a file that is replaced keeps its mode, and a new part of the AOF gets the manifest's. Redis
+//!   derives the mode from the umask.
 //! - If the AOF's manifest is lost, new parts get higher numbers than the old ones. Redis reuses their names.
 //! - A torn last command is truncated however many zeros follow it. Redis accepts only some such files.
 //! - Clients are accepted once loading is complete, or has found data and has lasted 100 ms. Redis accepts

@@ -35,7 +35,8 @@ impl Context<'_> {
         } else {
             let file = self.file_ids.allocate();
             let name = format!("temp-{}.{}.rdb", self.now.as_secs(), self.host.pid);
-            self.file(FileEffect::Create { file, name });
+            let like = self.config.dbfilename.clone();
+            self.file(FileEffect::Create { file, name, like, is_temporary: true });
             Some(ReplicaRdb::Receiving(file))
         };
     }

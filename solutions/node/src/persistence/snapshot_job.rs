@@ -157,7 +157,11 @@ impl Context<'_> {
 
     pub(super) fn begin_file_job(&mut self, name: String, purpose: Purpose) {
         let file = self.file_ids.allocate();
-        self.file(FileEffect::Create { file, name });
+        let like = match purpose {
+            Purpose::Save => self.config.dbfilename.clone(),
+            Purpose::Base => self.manifest_path(),
+        };
+        self.file(FileEffect::Create { file, name, like, is_temporary: true });
         self.begin_job(
             Target::File { file, purpose, unwritten: 0, complete: false },
             purpose == Purpose::Base,

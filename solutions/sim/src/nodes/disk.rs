@@ -227,7 +227,7 @@ fn carry_out(node: &mut Node, files: &mut Files, effect: FileEffect, io: &mut Io
                 node.file_event(now, file, FileEvent::End);
             }
         },
-        FileEffect::Create { file, name } => {
+        FileEffect::Create { file, name, .. } => {
             disk.write(&name, b"");
             files.insert(file, name);
         }

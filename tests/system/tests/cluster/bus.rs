@@ -186,7 +186,14 @@ fn two_nodes_cannot_share_nodes_conf() {
     for kind in both() {
         let mut first = Server::start_member(kind, &[]);
         let error = "nodes.conf is already used by a different Redis Cluster node";
-        assert_start_fails(kind, free_port(), first.dir(), error);
+        // With this many ranges the file exceeds a block, so our node replaces it at each save.
+        let slots: Vec<String> = (0..2000).map(|half| (2 * half).to_string()).collect();
+        for command in ["CLUSTER SAVECONFIG".to_owned(), format!("CLUSTER ADDSLOTS {}", slots.join(" "))] {
+            first.ok(&command);
+            for second in both() {
+                assert_start_fails(second, free_port(), first.dir(), error);
+            }
+        }
         // The first node is unaffected, and can lock the file again after a restart.
         let id = first.member_id();
         first.restart();

@@ -271,17 +271,20 @@ fn an_increment_survives_a_start_without_its_manifest_as_in_redis() {
 #[test]
 fn an_old_style_aof_is_not_moved_without_a_manifest_as_in_redis() {
     for kind in both() {
-        let mut server = with_one_write(kind);
+        let mut server = Server::start_in_shell(kind, "[ -e \"$6/full\" ] && ulimit -f 0", &AOF);
+        server.run("SET whole 1");
+        wait_until_written(&server, b"whole\r\n$1\r\n1\r\n");
         server.kill();
         let folder = server.dir().join("appendonlydir");
         std::fs::rename(increment(server.dir()), server.dir().join("appendonly.aof")).expect("the file");
         std::fs::remove_dir_all(&folder).expect("the folder");
-        // A directory with the name of the temporary file makes writing the manifest fail.
-        let obstacle = folder.join("temp-appendonly.aof.manifest");
-        std::fs::create_dir_all(&obstacle).expect("a directory");
+        // While this file exists, the server can write to no file, so writing the manifest fails.
+        let obstacle = server.dir().join("full");
+        std::fs::write(&obstacle, "").expect("a file");
         server.relaunch();
         assert_eq!(server.wait_for_exit().code(), Some(1), "{kind:?}");
-        std::fs::remove_dir(&obstacle).expect("the directory");
+        assert!(server.dir().join("appendonly.aof").exists(), "{kind:?}");
+        std::fs::remove_file(&obstacle).expect("the file");
         server.restart();
         assert_eq!(server.run("GET whole"), bulk("1"), "{kind:?}");
     }

@@ -7,5 +7,6 @@ mod during_bgsave;
 mod file_errors;
 mod first_command;
 mod full_disk;
+mod replacing_files;
 mod snapshots;
 mod windows_rules;

@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -22,14 +23,26 @@ static int is_read_only(int fd) {
 /* On Windows, Rust's append mode gives a handle without write access. */
 static int appends(int fd) { return fcntl(fd, F_GETFL) & O_APPEND; }
 
-/* Does this process have the file open? */
+/* Does this descriptor hold a lock? Only on Unix does a node lock a file that it replaces: nodes.conf. */
+static int holds_lock(const char *fd) {
+    char path[300], info[1024] = {0};
+    snprintf(path, sizeof path, "/proc/self/fdinfo/%s", fd);
+    FILE *file = fopen(path, "r");
+    if (!file) return 0;
+    int holds = fread(info, 1, sizeof info - 1, file) && strstr(info, "FLOCK");
+    fclose(file);
+    return holds;
+}
+
+/* Does this process have the file open, other than for its lock? */
 static int is_open(const char *path) {
     struct stat wanted, file;
     if (stat(path, &wanted)) return 0;
     DIR *fds = opendir("/proc/self/fd");
     int found = 0;
     for (struct dirent *fd; fds && !found && (fd = readdir(fds));)
-        found = !fstatat(dirfd(fds), fd->d_name, &file, 0) && file.st_dev == wanted.st_dev && file.st_ino == wanted.st_ino;
+        found = !fstatat(dirfd(fds), fd->d_name, &file, 0) && file.st_dev == wanted.st_dev && file.st_ino == wanted.st_ino
+            && !holds_lock(fd->d_name);
     if (fds) closedir(fds);
     return found;
 }

@@ -64,7 +64,7 @@ impl Disk {
                 bytes.chunks(7).for_each(|piece| answer(file, FileEvent::Piece(piece)));
                 answer(file, FileEvent::End);
             }
-            FileEffect::Create { file, name } => {
+            FileEffect::Create { file, name, .. } => {
                 self.remove(&name);
                 self.files.insert(name.clone(), Vec::new());
                 self.open.insert(file, name);
@@ -116,7 +116,7 @@ impl Disk {
     /// The ID of the file, if this effect is set up to fail.
     fn refused(&self, effect: &FileEffect) -> Option<FileId> {
         let (operation, file, name) = match effect {
-            FileEffect::Create { file, name } => (Operation::Create, file, name),
+            FileEffect::Create { file, name, .. } => (Operation::Create, file, name),
             FileEffect::Append { file, .. } | FileEffect::Record { file, .. } => {
                 (Operation::Append, file, self.open.get(file)?)
             }
