@@ -14,6 +14,8 @@ mod cluster;
 mod cluster_failover;
 mod expiry_and_eviction;
 mod failovers;
+#[cfg(target_os = "linux")]
+mod features;
 mod load;
 mod log;
 mod measure;
@@ -46,6 +48,9 @@ struct Options {
 
 #[derive(Subcommand, Debug)]
 enum Benchmark {
+    /// The CPU time and peak memory of each feature through each interface, at two sizes.
+    #[cfg(target_os = "linux")]
+    Features(features::Options),
     /// The resident memory of a million strings, and of many small hashes.
     Memory(memory::Options),
     /// Keys that expire as fast as they are written, and a replica with a tenth of its master's memory.
@@ -83,6 +88,8 @@ fn main() -> anyhow::Result<()> {
     }
     let table = match &options.benchmark {
         None => throughput::run(&options.throughput),
+        #[cfg(target_os = "linux")]
+        Some(Benchmark::Features(options)) => features::run(options),
         Some(Benchmark::Memory(options)) => memory::run(options),
         Some(Benchmark::Pressure(options)) => expiry_and_eviction::run(options),
         Some(Benchmark::Sync(options)) => sync::run(options),
@@ -103,11 +110,14 @@ fn main() -> anyhow::Result<()> {
 }
 
 fn build_servers() -> anyhow::Result<()> {
-    if cfg!(debug_assertions) {
-        eprintln!("This is a debug build, of ha-server too: use `cargo run --release -p bench`.");
-    }
     for tool in ["redis-server", "redis-benchmark"] {
         ensure!(redis_tool(tool).is_some(), "{tool} is not installed: there is nothing to compare with.");
+    }
+    if std::env::var_os("HA_BIN_DIR").is_some() {
+        return Ok(());
+    }
+    if cfg!(debug_assertions) {
+        eprintln!("This is a debug build, of ha-server too: use `cargo run --release -p bench`.");
     }
     eprintln!("Building ha-server. The first time, this takes minutes.");
     system::ha_cli();
