@@ -1,3 +1,5 @@
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+
 use solution_0::split_inline;
 
 use super::Config;
@@ -22,7 +24,10 @@ impl Config {
     /// replaces the next old line of the same kind (`sentinel monitor`, `user bob`), or is appended if there
     /// is none. With `everything`, directives with default values are written too.
     pub fn rewrite_with(&self, old: &[u8], more: &[Vec<u8>], everything: bool) -> Vec<u8> {
-        let mut more: Vec<&Vec<u8>> = more.iter().collect();
+        let mut unplaced: BTreeMap<Vec<u8>, VecDeque<usize>> = BTreeMap::new();
+        for (index, line) in more.iter().enumerate() {
+            unplaced.entry(kind_of(line.split(|byte| *byte == b' '))).or_default().push_back(index);
+        }
         let (mode, defaults) = (self.mode(), self.defaults());
         let mut lines: Vec<Vec<u8>> = Vec::new();
         let mut done: Vec<&str> = Vec::new();
@@ -43,10 +48,9 @@ impl Config {
                     .iter()
                     .any(|word| name.as_deref().is_some_and(|name| name.eq_ignore_ascii_case(word))) =>
                 {
-                    let kind = words.as_ref().and_then(|words| words.as_args().get(1)).unwrap_or_default();
-                    let name = name.as_deref().unwrap_or_default();
-                    let index = more.iter().position(|line| is_of_kind(line, name, kind));
-                    lines.push(index.map_or_else(Vec::new, |index| more.remove(index).clone()));
+                    let kind = words.as_ref().map(|words| kind_of(words.as_args().iter()));
+                    let index = kind.and_then(|kind| unplaced.get_mut(&kind)?.pop_front());
+                    lines.push(index.map_or_else(Vec::new, |index| more[index].clone()));
                 }
                 None => lines.push(line.to_owned()),
             }
@@ -60,7 +64,8 @@ impl Config {
         });
         let added = missing.flat_map(|directive| self.lines_of(directive, &defaults, everything));
         let mut added: Vec<Vec<u8>> = added.map(String::into_bytes).collect();
-        added.extend(more.into_iter().cloned());
+        let unplaced: BTreeSet<usize> = unplaced.into_values().flatten().collect();
+        added.extend(unplaced.into_iter().map(|index| more[index].clone()));
         if !added.is_empty() && !generated {
             lines.push(GENERATED.into());
         }
@@ -103,11 +108,9 @@ impl Config {
     }
 }
 
-/// Is this a line `<name> <kind> …`?
-fn is_of_kind(line: &[u8], name: &str, kind: &[u8]) -> bool {
-    let mut words = line.split(|byte| *byte == b' ');
-    words.next().is_some_and(|word| word.eq_ignore_ascii_case(name.as_bytes()))
-        && words.next().is_some_and(|word| word.eq_ignore_ascii_case(kind))
+/// The first two words of a line, in lower case: `sentinel monitor`, or `user alice`.
+fn kind_of<'a>(words: impl Iterator<Item = &'a [u8]>) -> Vec<u8> {
+    words.take(2).collect::<Vec<_>>().join(&b' ').to_ascii_lowercase()
 }
 
 #[cfg(test)]

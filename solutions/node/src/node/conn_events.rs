@@ -158,8 +158,8 @@ impl Node {
         }
         let conn = self.forget_conn(id);
         self.link_lost(id, Some(why));
-        self.sentinel_link_lost(id, why);
         if let Some(conn) = conn {
+            self.sentinel_link_lost(&conn, why);
             self.bus_connect_failed(&conn, why);
         }
         let ended = match error {

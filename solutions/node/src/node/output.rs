@@ -121,7 +121,7 @@ impl Node {
             Kind::Replica => self.in_replication(|context| context.replica_closed(conn.id)),
             Kind::MasterLink => self.link_lost(conn.id, None),
             Kind::Migrate(_) => self.in_migrations(|migrations| migrations.lost(now, conn.id, Ended::Closed)),
-            Kind::Sentinel(_) => self.sentinel_link_lost(conn.id, "Server closed the connection"),
+            Kind::Sentinel(_) => self.sentinel_link_lost(conn, "Server closed the connection"),
             Kind::Bus(_) => self.bus_lost(conn),
         }
     }

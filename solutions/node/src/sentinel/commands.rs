@@ -108,7 +108,7 @@ impl Sentinel {
         for key in self.family(name) {
             self.remove_instance(key);
         }
-        self.masters.remove(name);
+        self.masters.shift_remove(name);
         self.save();
     }
 

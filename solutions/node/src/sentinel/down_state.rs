@@ -26,7 +26,7 @@ impl Sentinel {
             || subjectively_down(
                 now,
                 instance.kind,
-                &instance.contact,
+                &self.link_owner(instance).contact,
                 claims_replica,
                 settings.down_after,
                 &self.periods,
@@ -97,7 +97,7 @@ impl Sentinel {
             .iter()
             .map(|key| self.instance(*key))
             .map(|peer| Question {
-                connected: peer.connected(),
+                connected: self.link_owner(peer).connected(),
                 answered_at: peer.run_id.and_then(|id| master.opinions.heard_at(&id)),
             })
             .collect();

@@ -99,7 +99,7 @@ impl Sentinel {
         let master = &self.masters[name];
         master.sentinels.is_empty()
             && self.now.since(failover.since) < MAX_WAIT
-            && master.replicas.iter().any(|key| self.instance(*key).commands.asked.contains(&Asked::Info))
+            && master.replicas.iter().any(|key| self.instance(*key).commands.awaits_info())
     }
 
     /// Collects the inputs of the failover's next step. During the election, this also casts our own vote.

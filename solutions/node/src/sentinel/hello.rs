@@ -5,14 +5,14 @@ use core_types::{Endpoint, Frame, LogLevel};
 use super::links::{Asked, HELLO_CHANNEL};
 use super::{Key, Sentinel};
 use crate::layers::failover::{AdvertisedConfig, newer};
-use crate::layers::watching::{Hello, Kind, Peer, Sighting, sighting};
+use crate::layers::watching::{Hello, Peer, Sighting, sighting};
 
 impl Sentinel {
     /// Sends a hello to an instance. A master or replica publishes it; a sentinel handles it directly.
     pub(super) fn send_hello(&mut self, key: Key) {
         let instance = self.instance(key);
         let name = instance.master.clone();
-        let own_ip = instance.commands.local_ip.clone();
+        let own_ip = self.link_owner(instance).commands.local_ip.clone();
         let master = &self.masters[&name];
         // A paused node would block the `PUBLISH`, and the commands behind it that end the pause.
         if instance.failing_over == Some(true) || (key == master.key && master.is_handing_over()) {
@@ -36,7 +36,7 @@ impl Sentinel {
     /// Sends a hello to all instances of a master's group now, without waiting for the hello period.
     pub(super) fn send_hello_to_all(&mut self, name: &str) {
         for key in self.family(name) {
-            if self.instance(key).connected() {
+            if self.link_owner(self.instance(key)).connected() {
                 self.send_hello(key);
             }
         }
@@ -112,26 +112,39 @@ impl Sentinel {
         Some(key)
     }
 
-    /// Replaces a sentinel whose address has changed, and drops its old state. Returns `None` if the new
-    /// address is unusable; the sentinel is then forgotten until it announces a usable one.
+    /// Replaces a sentinel whose address has changed, in every group that has it at the old address, and
+    /// drops its old state. Returns `None` if the new address is unusable; the sentinel is then forgotten in
+    /// this group until it announces a usable one.
     fn peer_moved(&mut self, name: &str, old: Key, hello: &Hello) -> Option<Key> {
+        let others: Vec<Key> = self.link_users(old).into_iter().filter(|key| *key != old).collect();
         self.remove_instance(old);
         let master = self.masters[name].key;
         let text = format!(" ip {} port {} for {}", hello.from.host, hello.from.port, hello.id);
         self.event(LogLevel::Notice, "+sentinel-address-switch", master, &text);
         self.save();
-        let reachable = self.check_host(&hello.from.host);
-        reachable.then(|| self.add_sentinel(name, hello.from.clone(), hello.id)).flatten()
+        if !self.check_host(&hello.from.host) {
+            return None;
+        }
+
+        let new = self.add_sentinel(name, hello.from.clone(), hello.id)?;
+        for key in &others {
+            let group = self.instance(*key).master.clone();
+            self.remove_instance(*key);
+            self.add_sentinel(&group, hello.from.clone(), hello.id);
+        }
+        if !others.is_empty() {
+            let text = format!(" {} additional matching instances", others.len());
+            self.event(LogLevel::Notice, "+sentinel-address-update", new, &text);
+        }
+        Some(new)
     }
 
     /// Removes a sentinel from all masters, because another sentinel now has its address.
     fn replaced(&mut self, key: Key) {
         self.event(LogLevel::Notice, "+sentinel-invalid-addr", key, "");
         let id = self.instance(key).run_id;
-        let same = |instance: &super::Instance| instance.kind == Kind::Sentinel && instance.run_id == id;
-        let gone: Vec<Key> =
-            self.instances.iter().filter(|(_, instance)| same(instance)).map(|(key, _)| *key).collect();
-        for key in gone {
+        let same = self.peers.iter().filter(|((peer, _), _)| Some(*peer) == id);
+        for key in same.flat_map(|(_, users)| users).copied().collect::<Vec<_>>() {
             self.remove_instance(key);
         }
     }

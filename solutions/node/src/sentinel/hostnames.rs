@@ -37,14 +37,16 @@ impl Sentinel {
 
     /// The endpoint with its host resolved, if the address is known.
     pub(super) fn resolved(&self, at: &Endpoint) -> Endpoint {
-        let host = self.addresses.get(&at.host).unwrap_or(&at.host);
-        Endpoint::new(host.as_str(), at.port)
+        Endpoint::new(self.resolved_host(at), at.port)
+    }
+
+    fn resolved_host<'a>(&'a self, at: &'a Endpoint) -> &'a str {
+        self.addresses.get(&at.host).unwrap_or(&at.host)
     }
 
     /// Whether two endpoints resolve to the same address.
     pub(super) fn same_address(&self, one: &Endpoint, other: &Endpoint) -> bool {
-        let (one, other) = (self.resolved(one), self.resolved(other));
-        one.port == other.port && one.host.eq_ignore_ascii_case(&other.host)
+        one.port == other.port && self.resolved_host(one).eq_ignore_ascii_case(self.resolved_host(other))
     }
 
     /// The form of an endpoint to announce: its name with `announce-hostnames`, otherwise its address.

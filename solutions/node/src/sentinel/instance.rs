@@ -10,7 +10,7 @@ use crate::layers::safeguards::sentinel::{Dataset, Lineage, needs_fresh_info};
 use crate::layers::watching::{Contact, Kind, Opinions};
 
 /// Identifies an instance for as long as the sentinel runs.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) struct Key(pub(crate) u64);
 
 /// The role that an instance last reported.
@@ -29,6 +29,8 @@ pub(crate) struct Instance {
     /// The address or host name, as an operator or another sentinel gave it.
     pub(crate) at: Endpoint,
     pub(crate) run_id: Option<RunId>,
+    /// For a peer, the instance in another group whose link, `tried_at` and `PING` times apply instead.
+    pub(crate) shares: Option<Key>,
     pub(crate) contact: Contact,
     /// The command link.
     pub(crate) commands: Link,
@@ -90,6 +92,7 @@ impl Instance {
             master: master.to_string(),
             at,
             run_id,
+            shares: None,
             contact: Contact::new(now),
             commands: Link::default(),
             hellos: Link::default(),
@@ -122,7 +125,7 @@ impl Instance {
         }
     }
 
-    /// Whether the command link is up.
+    /// Whether the command link is up. For a peer, ask its [`link_owner`](super::Sentinel::link_owner).
     pub(crate) fn connected(&self) -> bool {
         self.commands.up
     }

@@ -18,7 +18,7 @@ impl Sentinel {
         let now = self.now;
         let instance = self.instance(key);
         let master = &self.masters[&instance.master];
-        let contact = &instance.contact;
+        let Instance { contact, commands, .. } = self.link_owner(instance);
         let since = |at: Millis| now.since(at).0.to_string();
 
         let mut fields = vec![
@@ -27,8 +27,8 @@ impl Sentinel {
             ("port", instance.at.port.to_string()),
             ("runid", instance.run_id.map_or_else(String::new, |id| id.to_string())),
             ("flags", self.flags(key)),
-            ("link-pending-commands", instance.commands.asked.len().to_string()),
-            ("link-refcount", "1".into()),
+            ("link-pending-commands", commands.asked.len().to_string()),
+            ("link-refcount", self.link_refcount(instance).to_string()),
         ];
         let of_master = instance.kind == Kind::Master;
         if let Some(failover) = master.failover.as_ref().filter(|_| of_master) {
@@ -99,7 +99,7 @@ impl Sentinel {
             ("master", of_master),
             ("slave", instance.kind == Kind::Replica),
             ("sentinel", instance.kind == Kind::Sentinel),
-            ("disconnected", instance.commands.id.is_none() || !listens),
+            ("disconnected", self.link_owner(instance).commands.id.is_none() || !listens),
             ("master_down", instance.kind == Kind::Sentinel && says_down),
             ("failover_in_progress", of_master && master.failover.is_some()),
             ("promoted", master.promoted == Some(key)),

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 
 use core_types::{ArgsBuf, Endpoint, Frame, LogLevel, Millis};
 
-use super::{Key, Output, Sentinel, failed_to_resolve};
+use super::{Instance, Key, Output, Sentinel, failed_to_resolve};
 use crate::layers::failover::{Failover, Stage};
 use crate::layers::safeguards::sentinel::needs_fresh_info;
 use crate::layers::watching::schedule::INFO_PERIOD_IN_TROUBLE;
@@ -13,7 +13,7 @@ use crate::layers::watching::{Kind, Probe, command_link_is_dead, due, hello_link
 /// The channel for hello messages.
 pub(crate) const HELLO_CHANNEL: &str = "__sentinel__:hello";
 
-/// The maximum number of commands awaiting a reply (`SENTINEL_MAX_PENDING_COMMANDS`).
+/// The maximum number of pending commands for each user of a link (`SENTINEL_MAX_PENDING_COMMANDS`).
 const MAX_PENDING: usize = 100;
 
 /// Identifies a connection that the sentinel opened. IDs are never reused.
@@ -49,37 +49,45 @@ pub(crate) struct Link {
     pub(crate) informed: bool,
     /// The address of our own end.
     pub(crate) local_ip: String,
-    pub(crate) asked: VecDeque<Asked>,
+    /// The commands that await a reply, each with the instance that it was sent for.
+    pub(crate) asked: VecDeque<(Asked, Key)>,
+}
+
+impl Link {
+    pub(super) fn awaits_info(&self) -> bool {
+        self.asked.iter().any(|(asked, _)| *asked == Asked::Info)
+    }
 }
 
 impl Sentinel {
     /// Closes dead links, and opens missing ones at most once a second.
     pub(super) fn keep_links(&mut self, key: Key) {
-        self.close_dead_links(key);
-        self.open_missing_links(key);
-    }
-
-    fn close_dead_links(&mut self, key: Key) {
-        let now = self.now;
-        let periods = self.periods;
         let instance = self.instance(key);
         let down_after = self.masters[&instance.master].settings.down_after;
+        let owner = instance.shares.unwrap_or(key);
+        self.close_dead_links(owner, down_after);
+        self.open_missing_links(owner);
+    }
+
+    fn close_dead_links(&mut self, key: Key, down_after: Millis) {
+        let (now, periods) = (self.now, &self.periods);
+        let Instance { commands, hellos, contact, .. } = self.instance(key);
 
         // A connection can break without any error, so only its silence shows that it needs replacing.
-        if instance.commands.up && command_link_is_dead(now, &instance.contact, down_after, &periods) {
-            self.close_link(key, Which::Commands);
-        }
-        let hellos = &self.instance(key).hellos;
-        if hellos.up && hello_link_is_dead(now, hellos.since, hellos.heard_at, &periods) {
-            self.close_link(key, Which::Hellos);
-        }
+        let commands_are_dead = commands.up && command_link_is_dead(now, contact, down_after, periods);
+        let hellos_are_dead = hellos.up && hello_link_is_dead(now, hellos.since, hellos.heard_at, periods);
 
         // Restart a connection attempt that hangs. TCP's own backoff could delay the reconnect by a minute.
-        for which in [Which::Commands, Which::Hellos] {
-            let link = self.link_mut(key, which);
-            if link.id.is_some() && !link.up && now.since(link.since) > periods.link_min_age {
-                self.close_link(key, which);
-            }
+        let hangs =
+            |link: &Link| link.id.is_some() && !link.up && now.since(link.since) > periods.link_min_age;
+        let verdicts = [
+            (Which::Commands, commands_are_dead),
+            (Which::Hellos, hellos_are_dead),
+            (Which::Commands, hangs(commands)),
+            (Which::Hellos, hangs(hellos)),
+        ];
+        for (which, _) in verdicts.into_iter().filter(|(_, is_dead)| *is_dead) {
+            self.close_link(key, which);
         }
     }
 
@@ -134,7 +142,7 @@ impl Sentinel {
 
     /// Closes the links to all other sentinels, so that they authenticate with the new password.
     pub(crate) fn drop_peer_links(&mut self) {
-        let peers: Vec<Key> = self.masters.values().flat_map(|master| master.sentinels.clone()).collect();
+        let peers: Vec<Key> = self.peers.values().flatten().copied().collect();
         for key in peers {
             self.close_links(key);
         }
@@ -197,7 +205,7 @@ impl Sentinel {
 
         // Replies come in the order of their commands. A frame without a pending command is a pub/sub
         // message.
-        let Some(asked) = self.link_mut(key, which).asked.pop_front() else {
+        let Some((asked, asker)) = self.link_mut(key, which).asked.pop_front() else {
             if which == Which::Hellos {
                 self.receive_message(frame);
             }
@@ -218,13 +226,15 @@ impl Sentinel {
                     self.process_info(key, text);
                 }
             }
+            // The group that has asked on a shared link may have dropped this peer since.
+            Asked::Hello | Asked::Opinion if !self.instances.contains_key(&asker) => {}
             // A hello that could not be published is tried again with the next tick.
             Asked::Hello => {
                 if !matches!(frame, Frame::Error(_)) {
-                    self.instance_mut(key).contact.greeted(now);
+                    self.instance_mut(asker).contact.greeted(now);
                 }
             }
-            Asked::Opinion => self.process_opinion(key, &frame),
+            Asked::Opinion => self.process_opinion(asker, &frame),
             Asked::Handover => self.handover_answered(key, &frame),
         }
     }
@@ -250,7 +260,8 @@ impl Sentinel {
     pub(super) fn probe(&mut self, key: Key) {
         let now = self.now;
         let instance = self.instance(key);
-        if !instance.commands.up || instance.commands.asked.len() >= MAX_PENDING {
+        let link = &self.link_owner(instance).commands;
+        if !link.up || !self.has_room(instance, link.asked.len()) {
             return;
         }
         let master = &self.masters[&instance.master];
@@ -260,23 +271,29 @@ impl Sentinel {
             // A replica's data keep the master flagged down, and a full sync may replace them at any time.
             || self.survivor(&instance.master).is_some();
         let down_after = master.settings.down_after;
-        let mut probes = due(now, instance.kind, &instance.contact, in_trouble, down_after, &self.periods);
+        let mut probes =
+            due(now, instance.kind, &self.contact(instance), in_trouble, down_after, &self.periods);
         if !probes.contains(&Probe::Info) && self.wants_info_early(key) {
             probes.insert(0, Probe::Info);
         }
         for probe in probes {
             match probe {
                 Probe::Info => self.send(key, Asked::Info, &["INFO"]),
-                Probe::Ping => self.ping(key),
+                Probe::Ping => self.ping(self.owner_key(key)),
                 Probe::Hello => self.send_hello(key),
             }
         }
     }
 
+    /// Whether another probe may join this many pending commands on an instance's link.
+    fn has_room(&self, instance: &Instance, pending: usize) -> bool {
+        pending < MAX_PENDING || pending < MAX_PENDING * self.link_refcount(instance)
+    }
+
     /// Whether an `INFO` is needed before its period is over.
     fn wants_info_early(&self, key: Key) -> bool {
         let instance = self.instance(key);
-        if instance.kind == Kind::Sentinel || instance.commands.asked.contains(&Asked::Info) {
+        if instance.kind == Kind::Sentinel || instance.commands.awaits_info() {
             return false;
         }
         let master = &self.masters[&instance.master];
@@ -329,9 +346,9 @@ impl Sentinel {
         let mut parts = vec![name.as_str()];
         parts.extend(&command[1..]);
         let command = ArgsBuf::from_parts(&parts);
-        let link = self.link_mut(key, which);
+        let link = self.link_mut(self.owner_key(key), which);
         if let Some(id) = link.id.filter(|_| link.up) {
-            link.asked.push_back(asked);
+            link.asked.push_back((asked, key));
             self.out.push(Output::Send { link: id, command });
         }
     }
@@ -359,7 +376,7 @@ impl Sentinel {
         }
     }
 
-    pub(super) fn instance_mut(&mut self, key: Key) -> &mut super::Instance {
+    pub(super) fn instance_mut(&mut self, key: Key) -> &mut Instance {
         self.instances.get_mut(&key).expect("a key that is in use names an instance")
     }
 }

@@ -90,7 +90,7 @@
 //!
 //! | files | subject |
 //! |---|---|
-//! | `instance`, `links`, `hostnames` | what is known about an instance, and the connections to it |
+//! | `instance`, `links`, `shared_links`, `hostnames` | an instance, and the links to it |
 //! | `info_reply`, `hello` | discovery, reported roles, and other sentinels' configurations |
 //! | `down_state` | SDOWN, ODOWN and votes |
 //! | `failover`, `manual_failover`, `coordinated_failover` | the stages, and `SENTINEL FAILOVER` |
@@ -132,8 +132,10 @@
 //!   the leader chooses again. If it fails afterwards, the leader ends its failover, so that the next one can
 //!   begin.
 //! - The time in the log line `Next failover delay` is in UTC. Redis uses the local time zone.
-//! - Redis shares one connection to a sentinel among all masters that both monitor. Here each master has its
-//!   own, which costs more connections but makes removing a master simple.
+//! - A sentinel that announces different addresses in different groups gets one link for each address. Redis
+//!   uses one for all of them.
+//! - A sentinel that cannot save its file refuses to vote for others. Redis votes, and forgets the vote in a
+//!   restart. Both still announce an unsaved epoch, and lead a failover in it.
 //! - The sentinel starts even if its file lists one replica under two names. Redis refuses such a file.
 //! - With `resolve-hostnames yes`, the driver resolves a name on every connect, and the name is shown until
 //!   then. Redis also resolves it when reading it, and blocks meanwhile. So `SENTINEL MONITOR` accepts a name
@@ -171,12 +173,15 @@ mod replica_selection;
 mod restart_info;
 mod scripts;
 mod settings;
+mod shared_links;
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use core_types::{ArgsBuf, Endpoint, Epoch, LogLevel, Millis, Periods, Rng, RunId};
+use foldhash::fast::FixedState;
+use indexmap::IndexMap;
 
 use crate::effect::ConnId;
 use crate::layers::failover::Stage;
@@ -249,9 +254,9 @@ pub(crate) struct Sentinel {
     /// The greatest epoch that this sentinel has seen.
     pub(crate) current_epoch: Epoch,
     pub(crate) periods: Periods,
-    /// The monitored masters, by name.
-    pub(crate) masters: BTreeMap<String, Master>,
-    pub(crate) instances: BTreeMap<Key, Instance>,
+    /// The monitored masters, sorted by name. Hashed, because every tick looks each one up many times.
+    pub(crate) masters: IndexMap<String, Master, FixedState>,
+    instances: IndexMap<Key, Instance, FixedState>,
     pub(crate) tilt: Tilt,
     /// The address to announce instead of the socket's own.
     pub(crate) announce_ip: Option<String>,
@@ -284,6 +289,8 @@ pub(crate) struct Sentinel {
     next_link: u64,
     /// Which instance a connection belongs to.
     owners: BTreeMap<LinkId, Key>,
+    /// The instances that share the link to each other sentinel.
+    peers: BTreeMap<shared_links::PeerAddress, BTreeSet<Key>>,
     out: Vec<Output>,
 }
 
@@ -295,8 +302,8 @@ impl Sentinel {
             named: false,
             current_epoch: Epoch(0),
             periods: Periods::default(),
-            masters: BTreeMap::new(),
-            instances: BTreeMap::new(),
+            masters: IndexMap::default(),
+            instances: IndexMap::default(),
             tilt: Tilt::new(now),
             announce_ip: None,
             announce_port: None,
@@ -318,6 +325,7 @@ impl Sentinel {
             next_key: 0,
             next_link: 0,
             owners: BTreeMap::new(),
+            peers: BTreeMap::new(),
             out: Vec::new(),
         }
     }
@@ -374,7 +382,7 @@ impl Sentinel {
         let master = &self.masters[name];
         if master.failover.as_ref().is_some_and(|failover| failover.stage == Stage::ChooseReplica) {
             for key in master.replicas.clone() {
-                if !self.instance(key).commands.asked.contains(&links::Asked::Info) {
+                if !self.instance(key).commands.awaits_info() {
                     self.probe(key);
                 }
             }
@@ -403,7 +411,7 @@ impl Sentinel {
             return Err(());
         }
         let key = self.add_instance(Kind::Master, name, at, None);
-        self.masters.insert(name.to_string(), Master::new(key, settings));
+        self.masters.insert_sorted(name.to_string(), Master::new(key, settings));
         Ok(())
     }
 
@@ -422,6 +430,7 @@ impl Sentinel {
     pub(crate) fn add_sentinel(&mut self, master: &str, at: Endpoint, id: RunId) -> Option<Key> {
         let key = self.add_instance(Kind::Sentinel, master, at, Some(id));
         self.masters.get_mut(master)?.sentinels.push(key);
+        self.share_link(key);
         Some(key)
     }
 
@@ -432,10 +441,10 @@ impl Sentinel {
         key
     }
 
-    /// Forgets an instance, and closes its connections.
+    /// Forgets an instance, and closes the connections that no other instance uses.
     pub(crate) fn remove_instance(&mut self, key: Key) {
-        self.close_links(key);
-        if let Some(gone) = self.instances.remove(&key)
+        self.release_links(key);
+        if let Some(gone) = self.instances.swap_remove(&key)
             && let Some(master) = self.masters.get_mut(&gone.master)
         {
             master.replicas.retain(|other| *other != key);

@@ -450,3 +450,82 @@ fn a_replica_whose_info_lacks_a_run_id_gets_one_that_loses_every_tie() {
     assert!(bench.sentinel.candidate(replicas[0], Offset(0), Trigger::Forced).id.is_some());
     assert_eq!(bench.sentinel.choose_replica(NAME, Trigger::Forced), Some(replicas[1]));
 }
+
+const PEER: u16 = 26380;
+const GROUPS: [&str; 3] = [NAME, "second", "third"];
+
+/// Three groups, and one other sentinel that has announced itself in all of them.
+fn bench_with_peer() -> Bench {
+    let mut bench = Bench::new(1);
+    for (name, port) in GROUPS.into_iter().zip(MASTER..) {
+        let _ = bench.sentinel.monitor(bench.now, name, Endpoint::new("localhost", port), Settings::new(2));
+        bench.hello(name, 'a', PEER);
+    }
+    bench.run(Millis(500));
+    bench
+}
+
+impl Bench {
+    fn hello(&mut self, group: &str, id: char, port: u16) {
+        let id = id.to_string().repeat(40);
+        self.sentinel.receive_hello(self.now, &format!("127.0.0.1,{port},{id},0,{group},127.0.0.1,1,0"));
+    }
+
+    fn links_to(&self, port: u16) -> Vec<LinkId> {
+        self.links.iter().filter(|(_, to)| **to == port).map(|(link, _)| *link).collect()
+    }
+
+    fn peer_in(&self, group: &str) -> &super::Instance {
+        self.sentinel.instance(self.sentinel.masters[group].sentinels[0])
+    }
+}
+
+#[test]
+fn groups_share_the_link_to_a_peer_until_the_last_one_drops_it() {
+    for order in [[0, 1, 2], [2, 1, 0], [0, 2, 1]] {
+        let mut bench = bench_with_peer();
+        let link = bench.links_to(PEER);
+        assert_eq!(link.len(), 1);
+        for (dropped, index) in order.into_iter().enumerate() {
+            assert_eq!(bench.links_to(PEER), link);
+            let peer = bench.peer_in(GROUPS[index]);
+            assert_eq!(bench.sentinel.link_refcount(peer), 3 - dropped);
+            assert!(!peer.is_down() && bench.now.since(peer.contact.hello_at) < Millis(2200));
+            bench.sentinel.reset(GROUPS[index]);
+            bench.run(Millis::from_secs(40));
+        }
+        assert_eq!(bench.links_to(PEER), []);
+    }
+}
+
+#[test]
+fn a_reply_on_a_shared_link_reaches_only_the_group_that_has_asked() {
+    let mut bench = bench_with_peer();
+    for group in GROUPS {
+        let peer = bench.sentinel.masters[group].sentinels[0];
+        bench.sentinel.send(peer, super::links::Asked::Opinion, &["SENTINEL"]);
+    }
+    bench.sentinel.reset(NAME);
+    bench.hello(NAME, 'a', PEER);
+    for epoch in 1..=3 {
+        let vote = vec![Frame::Integer(1), Frame::Bulk("b".repeat(40).into()), Frame::Integer(epoch)];
+        bench.sentinel.answered(bench.now, bench.links_to(PEER)[0], Frame::Array(vote));
+    }
+    let votes = GROUPS.map(|group| bench.peer_in(group).vote.map(|(_, epoch)| epoch.0));
+    assert_eq!(votes, [None, Some(2), Some(3)]);
+}
+
+#[test]
+fn a_new_address_or_id_of_a_peer_replaces_its_link_in_all_groups() {
+    let mut bench = bench_with_peer();
+    bench.hello("second", 'a', PEER + 1);
+    bench.run(Millis(500));
+    assert_eq!(GROUPS.map(|group| bench.peer_in(group).at.port), [PEER + 1; 3]);
+    let moved = bench.links_to(PEER + 1);
+    assert_eq!((bench.links_to(PEER).len(), moved.len()), (0, 1));
+
+    bench.hello("third", 'b', PEER + 1);
+    bench.run(Millis(500));
+    assert_eq!(GROUPS.map(|group| bench.sentinel.masters[group].sentinels.len()), [0, 0, 1]);
+    assert!(matches!(bench.links_to(PEER + 1)[..], [link] if link != moved[0]));
+}

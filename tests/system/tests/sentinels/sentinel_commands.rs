@@ -7,8 +7,6 @@
 //!
 //! - Several masters in `SENTINEL MASTERS` and `INFO sentinel` are sorted by name here, and in random order
 //!   in Redis.
-//! - `link-refcount` is always 1: Redis shares the connection to a sentinel among the masters that both
-//!   watch.
 //! - A hostname (`resolve-hostnames yes`) is resolved when connecting, not when it is configured. A name that
 //!   cannot be resolved is accepted, and shown until it resolves. See `sentinel_hostnames.rs`.
 //! - `is-master-down-by-addr` treats a negative epoch as an old one. Redis treats it as a huge one, and

@@ -103,7 +103,7 @@ impl Node {
         }
         if broken {
             // The peer does not speak RESP. Close the link, and reconnect later.
-            self.sentinel_link_lost(id, "protocol error");
+            self.report_lost_link(link, "protocol error");
             self.close(id);
         }
         self.serve_sentinel();
@@ -132,13 +132,17 @@ impl Node {
     }
 
     /// Handles a closed connection or a failed attempt, if it is a sentinel link.
-    pub(crate) fn sentinel_link_lost(&mut self, id: ConnId, why: &str) {
-        let now = self.now;
-        let Some(host) = &mut self.sentinel else { return };
-        let found = host.conns.iter().find(|(_, conn)| **conn == id).map(|(link, _)| *link);
-        if let Some(link) = found {
-            host.conns.remove(&link);
-            host.machine.link_lost(now, link, why);
+    pub(crate) fn sentinel_link_lost(&mut self, conn: &Conn, why: &str) {
+        if let Kind::Sentinel(own) = &conn.kind {
+            self.report_lost_link(own.link, why);
+        }
+    }
+
+    fn report_lost_link(&mut self, link: LinkId, why: &str) {
+        if let Some(host) = &mut self.sentinel
+            && host.conns.remove(&link).is_some()
+        {
+            host.machine.link_lost(self.now, link, why);
             self.serve_sentinel();
         }
     }

@@ -187,7 +187,8 @@ impl Watched<'_> {
         let Master { key, replicas, sentinels, .. } = self.master;
         let all = std::iter::once(key).chain(replicas).chain(sentinels);
         let has_replied = |it: &Instance| it.contact.connected_at.is_some_and(|at| it.contact.alive_at >= at);
-        all.map(|key| self.sentinel.instance(*key)).filter(move |it| !has_replied(it)).map(|it| &it.at)
+        let owners = all.map(|key| self.sentinel.link_owner(self.sentinel.instance(*key)));
+        owners.filter(move |it| !has_replied(it)).map(|it| &it.at)
     }
 
     fn instance(&self) -> &Instance {
