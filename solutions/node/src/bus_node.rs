@@ -111,8 +111,7 @@ impl BusNode {
                 | Output::DeleteKeys(_)
                 | Output::MasterVerified
                 | Output::DeleteAllKeys
-                | Output::ResumeWrites
-                | Output::PauseLater { .. } => {}
+                | Output::ResumeWrites => {}
             }
         }
         effects
@@ -135,7 +134,6 @@ impl BusNode {
             has_synced: false,
             is_syncing: false,
             is_link_refused: false,
-            is_migrating: false,
             master_link: MasterLink::Up { heard: now },
         };
         let mut context = Context {

@@ -37,8 +37,8 @@ pub(crate) struct Driver {
     held: RefCell<Vec<Rc<ConnState>>>,
     /// True while a test partition is active.
     pub(crate) partitioned: Cell<bool>,
-    /// Whether a blocked transaction has paused most input. The paused tasks must be woken when it ends.
-    was_stalled: Cell<bool>,
+    /// The last value of [`Node::blocks_ended`]. The paused tasks must be woken when it changes.
+    blocks_ended: Cell<u64>,
     writers: Writers<ConnId>,
     timer: Timer,
     /// Notified when the append-only file has data to write.
@@ -59,7 +59,7 @@ impl Driver {
             connections: Connections::default(),
             held: RefCell::default(),
             partitioned: Cell::new(false),
-            was_stalled: Cell::new(false),
+            blocks_ended: Cell::new(0),
             writers: Writers::default(),
             timer: Timer::default(),
             flush: Notify::new(),
@@ -94,7 +94,7 @@ impl Driver {
         if node.wants_turn() {
             self.writers.wake();
         }
-        if self.was_stalled.replace(node.has_blocked_transaction()) && !node.has_blocked_transaction() {
+        if self.blocks_ended.replace(node.blocks_ended()) != node.blocks_ended() {
             self.connections.each(|_, state| {
                 if state.paused.take() {
                     state.waker.wake();

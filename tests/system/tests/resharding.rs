@@ -1,4 +1,5 @@
-//! Slots move away and back under load. No client gets an error, and no key is lost or duplicated.
+//! Slots move away and back under load. No client gets an error, no key is lost or duplicated, and no node
+//! fails.
 //!
 //! The clients are redis-rs's, which follow redirections themselves. `HA_RESHARD_SLOTS` sets how many slots
 //! move (100 if it is not set), and `HA_RESHARD_KEYS` how many keys they hold (1,500).
@@ -100,6 +101,10 @@ fn slots_move_away_and_back(kinds: [Kind; 3]) {
             expected.extend(writer.join().expect("no error reaches a client"));
         }
     });
+    // `MIGRATE` blocks the source, but never for so long that the others give it up.
+    for log in cluster.servers.iter().map(Server::log) {
+        assert!(!log.contains("as failing"), "{log}");
+    }
     // All keys are back at the first master, and nowhere else.
     let sizes: Vec<i64> = cluster.servers.iter().map(Server::size).collect();
     assert_eq!(sizes, [expected.len() as i64, 0, 0]);

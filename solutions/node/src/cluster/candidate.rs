@@ -401,7 +401,6 @@ mod tests {
             has_synced: true,
             is_syncing: false,
             is_link_refused: false,
-            is_migrating: false,
             master_link: MasterLink::Up { heard: now },
         };
         let mut context = Context {

@@ -4,7 +4,7 @@
 //! other inputs of one event. The host executes the outputs in order.
 
 use bytes::BytesMut;
-use core_types::{Endpoint, LogLevel, Millis, NodeId, Offset, ReplId, Rng, Slot, SlotSet};
+use core_types::{Endpoint, LogLevel, Millis, Offset, ReplId, Rng, Slot, SlotSet};
 
 use super::Cluster;
 use crate::config::Config;
@@ -47,8 +47,6 @@ pub(crate) struct Data {
     pub(crate) is_syncing: bool,
     /// The replica has halted, or its last connection to its master ended before it had synchronised.
     pub(crate) is_link_refused: bool,
-    /// A `MIGRATE` is in flight.
-    pub(crate) is_migrating: bool,
     pub(crate) master_link: MasterLink,
 }
 
@@ -85,11 +83,6 @@ pub(crate) enum Output {
     DeleteAllKeys,
     /// Resume the writes that were paused for a manual failover.
     ResumeWrites,
-    /// Repeat this pause request when the in-flight `MIGRATE` has finished.
-    PauseLater {
-        link: LinkId,
-        replica: NodeId,
-    },
 }
 
 impl Context<'_> {

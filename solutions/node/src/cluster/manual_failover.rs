@@ -145,9 +145,6 @@ impl Context<'_> {
         let cluster = &*self.cluster;
         let is_mine = cluster.member(&sender).is_some_and(|member| member.master == Some(cluster.me()));
         let Some(pause) = pause(now, sender, is_mine) else { return };
-        if self.data.is_migrating {
-            return self.ask(Output::PauseLater { link, replica: sender });
-        }
         self.reset_manual_failover();
         self.cluster.election.pause = Some(pause);
         self.log(LogLevel::Warning, format!("Manual failover requested by replica {sender}."));

@@ -5,7 +5,6 @@ use core_types::{ArgsBuf, Endpoint, Frame, Millis, write_command};
 use keyspace::{ErrorReply, Keyspace, rdb};
 
 use super::Request;
-use crate::effect::ConnId;
 
 /// How a connection ended.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -18,14 +17,11 @@ pub(crate) enum Ended {
 
 /// A `MIGRATE` in progress.
 pub(crate) struct Migration {
-    pub(crate) client: ConnId,
     /// The local database.
     pub(crate) db: usize,
     request: Request,
-    /// The migration was started on a writable replica.
-    pub(crate) on_replica: bool,
     /// The keys that the target has accepted.
-    pub(crate) arrived: Vec<Box<[u8]>>,
+    arrived: Vec<Box<[u8]>>,
     /// The first error, which becomes the client's reply.
     pub(crate) failure: Option<ErrorReply>,
     /// When the migration times out, unless it makes progress first.
@@ -52,7 +48,6 @@ impl Migration {
     /// Serializes the requested keys of database `db`. Returns `None` if none of them exists.
     pub(crate) fn new(
         now: Millis,
-        client: ConnId,
         keyspace: &Keyspace,
         db: usize,
         mut request: Request,
@@ -75,11 +70,9 @@ impl Migration {
             request.keys.push(key);
         }
         (!commands.is_empty()).then(|| Migration {
-            client,
             db,
             deadline: now + request.timeout,
             request,
-            on_replica: false,
             arrived: Vec::new(),
             failure: None,
             commands,
@@ -98,14 +91,9 @@ impl Migration {
         &self.request.to
     }
 
-    /// Should the accepted keys be deleted locally? Not with `COPY`, or if this node was demoted meanwhile.
-    pub(crate) fn deletes_keys(&self, is_replica: bool) -> bool {
-        !self.request.copy && (self.on_replica || !is_replica)
-    }
-
-    /// The keys that are sent, each with its local database.
-    pub(super) fn keys(&self) -> impl Iterator<Item = (usize, Box<[u8]>)> {
-        self.request.keys.iter().map(|key| (self.db, key.clone()))
+    /// The keys that the target has accepted, unless the command has `COPY`.
+    pub(crate) fn keys_to_delete(&self) -> &[Box<[u8]>] {
+        if self.request.copy { &[] } else { &self.arrived }
     }
 
     pub(super) fn restart_timeout(&mut self, now: Millis) {

@@ -7,29 +7,24 @@ use crate::acl::{DEFAULT, Users, read_users};
 use crate::effect::{ConnId, FileEffect, FileEvent, FileId};
 use crate::node::Node;
 use crate::node::conn::Conn;
-use crate::reply::ReplyExt;
 
-/// A read or write of the ACL file, and the client that waits for it.
+/// A read or write of the ACL file.
 pub(crate) struct FileJob {
-    client: ConnId,
     file: FileId,
     /// The bytes read so far; `None` for a write.
     read: Option<Vec<u8>>,
 }
 
 impl Node {
-    /// Starts `ACL LOAD` or `ACL SAVE`. The client is blocked until the file is read, or is durable.
+    /// Starts `ACL LOAD` or `ACL SAVE`. The node is blocked until the file is read, or is durable.
     pub(crate) fn begin_acl_file(&mut self, conn: &mut Conn, args: Args<'_>) {
         let name = self.config.aclfile.clone();
         if name.is_empty() {
             return conn.encoder().error(NO_FILE);
         }
-        if self.files.users.is_some() {
-            return conn.encoder().error("ERR The ACL file is in use by another client");
-        }
         let file = self.files.ids.allocate();
         let loads = args.is(1, "load");
-        self.files.users = Some(FileJob { client: conn.id, file, read: loads.then(Vec::new) });
+        self.files.users = Some(FileJob { file, read: loads.then(Vec::new) });
         if loads {
             self.file(FileEffect::Read { file, name });
         } else {
@@ -40,7 +35,7 @@ impl Node {
             }
             self.replace_file(file, &name, text.into());
         }
-        self.blocking.block_until_done(conn, args);
+        self.block_node(conn);
     }
 
     /// Handles an event of the ACL file. Returns false if the event is for another file.
@@ -89,8 +84,8 @@ impl Node {
     }
 
     fn acl_file_ended(&mut self, result: Result<(), ErrorReply>) {
-        let Some(job) = self.files.users.take() else { return };
-        self.answer_waiting(job.client, |reply| reply.done(result));
+        self.files.users = None;
+        self.unblock_node(result);
     }
 }
 

@@ -112,7 +112,7 @@ impl Node {
     #[inline]
     pub(crate) fn run_background_work(&mut self) {
         self.background.closed = 0;
-        if self.background.due.is_some_and(|due| due <= self.now) && !self.has_blocked_transaction() {
+        if self.background.due.is_some_and(|due| due <= self.now) && !self.is_blocked() {
             self.run_slice();
         }
     }

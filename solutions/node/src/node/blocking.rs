@@ -36,8 +36,6 @@ pub(super) struct Blocking {
     pub(super) slots: SlotSet,
     /// Keys that have received elements, and whose blocked clients have not been retried yet.
     ready: VecDeque<Key>,
-    /// Ready keys for which a client was skipped, because it would write a key that `MIGRATE` is sending.
-    skipped: Vec<Key>,
     /// Unblocked clients whose buffered input has not been executed yet.
     resumed: VecDeque<ConnId>,
     /// `resume_clients` is running. This prevents recursion.
@@ -157,11 +155,6 @@ impl Blocking {
             .extend(self.waiting.keys().filter(|(db, key)| keyspace.db(*db).find(key).is_some()).cloned());
     }
 
-    /// Marks the skipped keys as ready again, after a migration has ended.
-    pub(super) fn retry_skipped(&mut self) {
-        self.ready.extend(self.skipped.drain(..));
-    }
-
     /// Schedules the client's buffered input to run after the current command.
     pub(super) fn resume(&mut self, client: ConnId) {
         self.resumed.push_back(client);
@@ -196,15 +189,10 @@ impl Node {
         let spec = self.config.commands.lookup(args.name()).map(|known| known.spec);
         let name = spec.map_or("", |spec| spec.name);
         let attempt = attempt(name, args, &key.1);
-        let later = spec.is_some_and(|spec| self.migrations.writes_key_in_flight(key.0, spec, args));
-        if later {
-            self.blocking.skipped.push(key.clone());
-        }
-        let fits = !later
-            && self.keyspace.db(key.0).get(&key.1).is_some_and(|entry| {
-                let sorted = name.starts_with("bz");
-                matches!((&entry.value, sorted), (Value::List(_), false) | (Value::Zset(_), true))
-            });
+        let fits = self.keyspace.db(key.0).get(&key.1).is_some_and(|entry| {
+            let sorted = name.starts_with("bz");
+            matches!((&entry.value, sorted), (Value::List(_), false) | (Value::Zset(_), true))
+        });
         let begin = conn.out.len();
         let tried = fits.then(|| self.config.commands.resolve(attempt.as_args(), false).ok()).flatten();
         if let Some(call) = tried {
@@ -286,8 +274,6 @@ impl Node {
             .conns
             .iter()
             .filter(|conn| conn.blocked.is_some() && matches!(conn.kind, Kind::Client))
-            // In Redis, `MIGRATE` ends before a role change, so keep that client and let it get its reply.
-            .filter(|conn| !self.migrations.has_client(conn.id))
             .map(|conn| conn.id)
             .collect();
         for id in waiting {
@@ -301,7 +287,9 @@ impl Node {
         if std::mem::replace(&mut self.blocking.resuming, true) {
             return;
         }
-        while let Some(id) = self.blocking.resumed.pop_front() {
+        while !self.is_blocked()
+            && let Some(id) = self.blocking.resumed.pop_front()
+        {
             if self.conns.get(id).is_some_and(|conn| !conn.waits() && !conn.input.pending.is_empty()) {
                 let now = self.now;
                 self.receive(now, id, &[]);

@@ -118,8 +118,10 @@ pub(crate) struct Conn {
     pub(crate) watch_broken: bool,
     /// The command that the client is blocked in. Later input waits for it.
     pub(crate) blocked: Option<Blocked>,
-    /// The next command waits for the end of a pause or of a `MIGRATE`.
+    /// The next command waits for the end of a pause.
     pub(crate) postponed: bool,
+    /// The input waits for its turn, because the node is blocked.
+    pub(crate) deferred: bool,
     /// The client has sent `MONITOR`.
     pub(crate) is_monitor: bool,
     /// The client is exempt from client eviction (`CLIENT NO-EVICT`).
@@ -173,9 +175,9 @@ impl Conn {
         Encoder::new(&mut self.out, self.protocol)
     }
 
-    /// Is the client blocked or postponed? Its input is then buffered but not executed.
+    /// Is the client blocked, postponed or deferred? Its input is then buffered but not executed.
     pub(crate) fn waits(&self) -> bool {
-        self.blocked.is_some() || self.postponed
+        self.blocked.is_some() || self.postponed || self.deferred
     }
 
     /// Drops `count` bytes that the driver has written.

@@ -2,7 +2,7 @@
 
 use core_types::Millis;
 
-use super::blocked_transaction::Event;
+use super::blocked_node::Event;
 use crate::effect::{ConnId, ConnectError, Peer};
 use crate::migrate::Ended;
 use crate::node::Node;
@@ -38,7 +38,7 @@ impl Node {
     pub fn receive(&mut self, now: Millis, id: ConnId, data: &[u8]) {
         self.now = now;
         if self.must_wait(id) {
-            return self.postpone(Event::Received(id, data.into()));
+            return self.defer(Event::Received(id, data.into()));
         }
 
         self.stats.net_input_bytes += data.len() as u64;
@@ -126,7 +126,7 @@ impl Node {
     pub fn connected(&mut self, now: Millis, id: ConnId, local_addr: &str) {
         self.now = now;
         if self.must_wait(id) {
-            return self.postpone(Event::Connected(id, local_addr.into()));
+            return self.defer(Event::Connected(id, local_addr.into()));
         }
         if let Some(conn) = self.conns.get_mut(id) {
             conn.local_addr = local_addr.to_string();
@@ -151,7 +151,7 @@ impl Node {
     pub fn not_connected(&mut self, now: Millis, id: ConnId, error: ConnectError, why: &str) {
         self.now = now;
         if self.must_wait(id) {
-            return self.postpone(Event::ConnectFailed(id, error, why.into()));
+            return self.defer(Event::ConnectFailed(id, error, why.into()));
         }
         if error == ConnectError::UnknownHost {
             self.sentinel_link_unresolved(id);
@@ -175,7 +175,7 @@ impl Node {
     pub fn closed(&mut self, now: Millis, id: ConnId) {
         self.now = now;
         if self.must_wait(id) {
-            return self.postpone(Event::Closed(id));
+            return self.defer(Event::Closed(id));
         }
         self.drain_master_link(id);
         let Some(mut conn) = self.forget_conn(id) else { return };
@@ -207,27 +207,20 @@ impl Node {
     /// Does the work that is due at the end of every event.
     #[inline]
     pub(super) fn end_event(&mut self) {
+        let has_resumed = self.end_block();
         self.run_background_work();
         self.publish_events(None);
-        if self.persistence.emptied_now && !self.has_blocked_transaction() {
-            self.in_persistence(|context| context.save_emptied());
-        }
+        self.save_after_flushall(None);
         if self.conns.crowded {
             self.evict_clients();
         }
-        if self.cluster.is_some() && !self.has_blocked_transaction() {
+        if self.cluster.is_some() {
             self.settle_cluster();
         }
         self.auto_end_turn();
-    }
-
-    /// Should the driver read from this connection? False for most connections while a
-    /// [transaction is blocked](Node::has_blocked_transaction).
-    ///
-    /// Unread replies are no reason to stop reading, because a client may write a whole pipeline before it
-    /// reads. As in Redis, only `client-output-buffer-limit` and `maxmemory-clients` bound them.
-    pub fn accepts_input(&self, id: ConnId) -> bool {
-        !self.must_wait(id)
+        if has_resumed {
+            self.handle_deferred();
+        }
     }
 }
 

@@ -79,7 +79,7 @@ impl Node {
             Ok(call)
         });
         match admitted {
-            Ok(call) if self.is_paused_for(conn, call.spec) || self.waits_for_migration(conn, call, args) => {
+            Ok(call) if self.is_paused_for(conn, call.spec) => {
                 conn.postponed = true;
                 return false;
             }
@@ -104,13 +104,21 @@ impl Node {
             return;
         }
         self.run(conn, call, args, true);
+        if !self.is_blocked() {
+            self.after_command(conn);
+        }
+    }
 
+    /// Does the work that is due when a command, or a whole transaction, has ended.
+    #[inline]
+    pub(super) fn after_command(&mut self, conn: &mut Conn) {
         // A later `WAIT` by this client waits until the replicas have acknowledged this offset.
         conn.last_write_offset = self.replication.offset();
         self.watches.settle(conn);
 
         // Blocked clients are served now, or the next command could take the element that they waited for.
         self.serve_waiting();
+        self.save_after_flushall(Some(conn));
     }
 
     /// Updates a connection after its command was run, queued or refused. `begin` is the reply's index in the
@@ -202,15 +210,23 @@ impl Node {
             }
             Run::Node(index) => HANDLERS[index].1(self, conn, args),
         }
-        let took = self.resource_usage.lap(started_at);
-
-        self.record_command(conn, call, args, begin, took);
+        if !self.blocked.keep_command(call, args, started_at) {
+            let took = self.resource_usage.lap(started_at);
+            self.record_command(conn, call, args, begin, took);
+        }
     }
 
     /// Records a command that took `micros` in the statistics, the latency monitor and the slow log. `begin`
     /// is the reply's index in the output.
     #[inline]
-    fn record_command(&mut self, conn: &Conn, call: Call, args: Args<'_>, begin: usize, micros: u64) {
+    pub(super) fn record_command(
+        &mut self,
+        conn: &Conn,
+        call: Call,
+        args: Args<'_>,
+        begin: usize,
+        micros: u64,
+    ) {
         // A handler returns no result, so only its reply shows whether it has failed.
         let failed = conn.out.get(begin) == Some(&b'-');
         let counters = self.stats.command(call.index);

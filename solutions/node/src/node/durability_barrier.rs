@@ -17,7 +17,6 @@
 use std::collections::{BTreeSet, VecDeque};
 
 use bytes::BytesMut;
-use core_types::{Args, Reply};
 
 use crate::effect::ConnId;
 use crate::node::Node;
@@ -136,9 +135,7 @@ impl Node {
 
     /// Is some of this connection's output waiting to become durable? If so, more output will follow.
     pub fn holds_back(&self, id: ConnId) -> bool {
-        self.conns
-            .get(id)
-            .is_some_and(|conn| !conn.connecting && self.barrier.free_output(conn) < conn.out.len())
+        self.conns.get(id).is_some_and(|conn| !conn.connecting && self.pending(id).len() < conn.out.len())
     }
 
     /// Marks a record as durable up to this change, and releases the output that waited for it.
@@ -155,17 +152,10 @@ impl Node {
         }
     }
 
-    /// Blocks the client until the change is durable, then sends `text`. If the file cannot be written, the
-    /// client gets an error instead.
-    pub(crate) fn answer_when_durable(
-        &mut self,
-        conn: &mut Conn,
-        text: BytesMut,
-        change: Change,
-        args: Args<'_>,
-    ) {
-        self.blocking.block_until_done(conn, args);
-        self.barrier.answers.push(Answer { conn: conn.id, text, change });
+    /// Sends `text` to a blocked client when the change is durable. If the file cannot be written, the client
+    /// gets an error instead.
+    pub(crate) fn answer_when_durable(&mut self, conn: ConnId, text: BytesMut, change: Change) {
+        self.barrier.answers.push(Answer { conn, text, change });
     }
 
     /// Sends the replies that waited for changes up to this one, or `error` if the write failed.
@@ -173,10 +163,12 @@ impl Node {
         let is_due = |answer: &mut Answer| answer.change.0 == record && answer.change.1 <= number;
         let due: Vec<Answer> = self.barrier.answers.extract_if(.., is_due).collect();
         for answer in due {
-            self.end_wait(answer.conn, |_, conn, _| match error {
-                None => conn.out.extend_from_slice(&answer.text),
-                Some(text) => conn.encoder().error(text),
-            });
+            let text = error.map_or(answer.text, |error| format!("-{error}\r\n").as_str().into());
+            if self.blocked.is_blocked_by(answer.conn) {
+                self.unblock_node_with(text);
+            } else {
+                self.end_wait(answer.conn, |_, conn, _| conn.out.extend_from_slice(&text));
+            }
         }
     }
 }

@@ -8,8 +8,9 @@
 //! |---|---|
 //! | `conn_events`, `timers`, `conn`, `output` | the interface to the driver |
 //! | `dispatch`, `auth`, `commands`, `propagate` | a command, from its bytes to its reply and replicas |
-//! | `transaction`, `watch`, `blocked_transaction` | transactions |
+//! | `transaction`, `watch` | transactions |
 //! | `blocking`, `pause` | clients that wait |
+//! | `blocked_node` | commands that block the whole node, such as `MIGRATE` and `SAVE` |
 //! | `replication`, `cluster`, `sentinel`, `persistence`, `migrate` | the hosts of the state machines |
 //! | `files`, `acl_file`, `durability_barrier` | file events; the ACL file; output that waits for a file |
 //! | `pubsub`, `monitor` | messages to clients |
@@ -22,7 +23,7 @@ mod accessors;
 mod acl_file;
 mod auth;
 mod background;
-mod blocked_transaction;
+mod blocked_node;
 mod blocking;
 mod cluster;
 mod commands;
@@ -89,8 +90,7 @@ pub struct Node {
     acl: Acl,
     watches: watch::Watches,
     blocking: blocking::Blocking,
-    /// A transaction that waits for another node, and blocks all other clients.
-    blocked_transaction: Option<Box<blocked_transaction::BlockedTransaction>>,
+    blocked: blocked_node::BlockedNode,
     paused: Option<pause::Pause>,
     listeners: pubsub::Listeners,
     partition: partition::Partition,
@@ -200,7 +200,7 @@ impl Node {
             stats: Default::default(),
             resource_usage: Default::default(),
             diagnostics: Default::default(),
-            blocked_transaction: None,
+            blocked: Default::default(),
             paused: None,
             files: Default::default(),
             migrations: Default::default(),

@@ -60,9 +60,9 @@ impl Node {
         None
     }
 
-    /// The bytes that are ready to be written to this connection.
+    /// The bytes that are ready to be written to this connection. A client gets none while it blocks the node.
     pub fn pending(&self, id: ConnId) -> &[u8] {
-        let conn = self.conns.get(id).filter(|_| !self.outbox.crashed);
+        let conn = self.conns.get(id).filter(|_| !self.outbox.crashed && !self.blocked.is_blocked_by(id));
         conn.map_or(&[], |conn| &conn.out[..self.barrier.free_output(conn)])
     }
 

@@ -5,8 +5,10 @@ use core_types::{Args, Millis, Position, Reply};
 use crate::config::{DisklessLoad, Fsync};
 use crate::layers::safeguards::sentinel::RESTART_WINDOW;
 use crate::node::Node;
+use crate::node::blocked_node::Event;
 use crate::node::conn::Conn;
 use crate::node::durability_barrier::{Change, Record};
+use crate::node::shutdown::NO_SHUTDOWN;
 use crate::persistence::{Context, HostState, Output};
 use crate::replication::Saved;
 use crate::reply::ReplyExt;
@@ -55,13 +57,16 @@ impl Node {
             Output::Log(level, text) => self.log(level, text),
             Output::Effect(effect) => self.ask(effect),
             Output::ReplaceFile(file, path, bytes) => self.replace_file(file, &path, bytes),
-            Output::Answer(client, result) => self.answer_waiting(client, |reply| reply.done(result)),
+            Output::ExitRefused(client) => self.answer_waiting(client, |reply| reply.error(NO_SHUTDOWN)),
+            Output::Unblock(result) => self.unblock_node(result),
             Output::Durable(position) => self.mark_durable(Change(Record::AppendOnly, position)),
 
-            Output::SnapshotBegun => self.stats.snapshots += 1,
+            // Redis does not fork for a save that blocks it.
+            Output::SnapshotBegun => self.stats.snapshots += u64::from(self.persistence.foreground.is_none()),
             Output::SnapshotPiece(bytes) => self.in_replication(|context| context.snapshot_piece(bytes)),
             Output::SnapshotComplete => self.in_replication(|context| context.snapshot_complete()),
             Output::SnapshotCancelled => self.in_replication(|context| context.snapshot_cancelled()),
+            Output::SyncFileDone if self.is_blocked() => self.defer(Event::SyncFileDone),
             Output::SyncFileDone => self.in_replication(|context| context.start_stream()),
 
             Output::DataReplaced => {
@@ -90,6 +95,17 @@ impl Node {
         if self.in_persistence(|context| context.cron()) {
             self.in_replication(|context| context.start_due_snapshot());
             self.in_persistence(|context| context.check_rewrite_size());
+        }
+    }
+
+    /// Saves the RDB file if a `FLUSHALL` of this client, or else of our master, calls for that.
+    #[inline]
+    pub(super) fn save_after_flushall(&mut self, conn: Option<&mut Conn>) {
+        if self.persistence.emptied_now && !self.is_blocked() {
+            self.persistence.emptied_now = false;
+            if self.in_persistence(|context| context.save_emptied()) {
+                self.block_node_after(conn);
+            }
         }
     }
 
@@ -163,10 +179,10 @@ impl Node {
     }
 }
 
-/// `SAVE`: like `BGSAVE`, but the client is blocked until the save ends.
-pub(super) fn save(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
-    match node.in_persistence(|context| context.save(conn.id)) {
-        Ok(()) => node.blocking.block_until_done(conn, args),
+/// `SAVE`
+pub(super) fn save(node: &mut Node, conn: &mut Conn, _: Args<'_>) {
+    match node.in_persistence(|context| context.save()) {
+        Ok(()) => node.block_node(conn),
         Err(error) => conn.encoder().error(&error),
     }
 }

@@ -5,11 +5,12 @@
 
 use core_types::{Args, Millis, Reply};
 
-use super::blocked_transaction::Event;
+use super::blocked_node::Event;
 use crate::effect::ConnId;
 use crate::node::Node;
 use crate::node::conn::Conn;
-use crate::persistence::NO_SHUTDOWN;
+
+pub(super) const NO_SHUTDOWN: &str = "ERR Errors trying to SHUTDOWN. Check logs.";
 
 /// The state of a requested shutdown that cannot proceed yet.
 #[derive(Default)]
@@ -40,8 +41,8 @@ impl Node {
     /// The process has received `signal`, which is `SIGTERM` or `SIGINT`.
     pub fn terminate(&mut self, now: Millis, signal: &str) {
         self.now = now;
-        if self.has_blocked_transaction() {
-            return self.postpone(Event::Terminate(signal.into()));
+        if self.is_blocked() {
+            return self.defer(Event::Terminate(signal.into()));
         }
         // A second Ctrl-C means: do not wait for replicas or for the last save.
         if signal == "SIGINT" && self.is_leaving() {

@@ -43,9 +43,10 @@ impl Node {
     /// Runs the timers that are due. Extra calls are harmless.
     pub fn tick(&mut self, now: Millis) {
         self.now = now;
-        if self.has_blocked_transaction() {
-            // All other timers catch up at the first tick after the transaction.
-            self.migrate_tick();
+        if self.is_blocked() {
+            // All other timers catch up at the first tick afterwards.
+            self.advance_job();
+            self.close_migrate_sockets(self.migrations.timed_out(now), Ended::TimedOut);
             return self.end_event();
         }
         if self.is_sentinel() {
@@ -73,7 +74,6 @@ impl Node {
         self.advance_shutdown();
         self.end_waits();
         self.in_replication(|context| context.tick());
-        self.migrate_tick();
         self.bus_tick();
         self.resume_clients();
         self.end_event();
@@ -100,11 +100,13 @@ impl Node {
 
     /// When `tick` must be called next.
     pub fn next_deadline(&self) -> Option<Millis> {
-        if self.has_blocked_transaction() {
-            return self.migrations.deadline();
-        }
         if self.job_is_ready() {
             return Some(self.now);
+        }
+        if self.is_blocked() {
+            // `rdb-key-save-delay` may hold back a `SAVE`, so look at it as often as usual.
+            let cron = Millis((self.now.0 / CRON.0 + 1) * CRON.0);
+            return Some(self.migrations.deadline().map_or(cron, |deadline| deadline.min(cron)));
         }
         let deadlines = [
             self.replication.next_deadline(&self.config),
@@ -113,7 +115,6 @@ impl Node {
             self.cluster.as_ref().and_then(|cluster| cluster.election_deadline()),
             self.paused.map(|pause| pause.until),
             self.process.shutdown.deadline(),
-            self.migrations.deadline(),
             self.blocking.deadline(),
             self.background.deadline(),
         ];
@@ -136,6 +137,7 @@ impl Node {
                 matches!(conn.kind, Kind::Client)
                     && idle
                     && !conn.closing
+                    && !conn.deferred
                     && now.since(conn.last_input) > limit
             })
             .map(|conn| conn.id)

@@ -139,7 +139,7 @@ pub(crate) fn exec(node: &mut Node, conn: &mut Conn, _: Args<'_>) {
 }
 
 impl Node {
-    /// Runs the remaining commands of a transaction, until it ends or blocks in `MIGRATE`.
+    /// Runs the remaining commands of a transaction, until it ends or one of them blocks the node.
     pub(crate) fn run_queue(&mut self, conn: &mut Conn, mut commands: std::vec::IntoIter<ArgsBuf>) {
         while let Some(command) = commands.next() {
             let args = command.as_args();
@@ -151,12 +151,10 @@ impl Node {
                 Ok(call) => self.run(conn, call, args, false),
                 Err(text) => conn.encoder().error(&text),
             }
-            if let Some(blocked) = &mut self.blocked_transaction {
-                blocked.rest = commands;
-                return;
+            if self.is_blocked() {
+                return self.blocked.keep_transaction(commands);
             }
         }
         self.end_unit();
-        self.serve_waiting();
     }
 }

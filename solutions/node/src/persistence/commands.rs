@@ -4,7 +4,6 @@ use keyspace::ErrorReply;
 
 use super::machine::Context;
 use super::snapshot_job::Purpose;
-use crate::effect::ConnId;
 
 const IN_PROGRESS: &str = "ERR Background save already in progress";
 
@@ -19,22 +18,16 @@ enum Child {
 
 impl Context<'_> {
     fn child(&self) -> Option<Child> {
-        // `SAVE` does not count: Redis runs it without a child process, and blocks all clients meanwhile.
-        let job = self.persistence.job.as_ref().filter(|_| self.persistence.savers.is_empty())?;
+        let job = self.persistence.job.as_ref()?;
         Some(if job.purpose() == Some(Purpose::Base) { Child::Aof } else { Child::Rdb })
     }
 
-    /// `SAVE`. Unless it is rejected, the client gets its reply when the save ends.
-    pub(crate) fn save(&mut self, client: ConnId) -> Result<(), ErrorReply> {
+    /// `SAVE`. Unless it is rejected, the node must block until the save ends.
+    pub(crate) fn save(&mut self) -> Result<(), ErrorReply> {
         if self.child() == Some(Child::Rdb) {
             return Err(IN_PROGRESS.into());
         }
-        if self.persistence.job.is_some() {
-            self.persistence.next_savers.push(client);
-        } else {
-            self.begin_save();
-            self.persistence.savers.push(client);
-        }
+        self.begin_foreground_save();
         Ok(())
     }
 
@@ -53,10 +46,7 @@ impl Context<'_> {
                     .into())
             }
             None => {
-                match self.persistence.job {
-                    Some(_) => self.persistence.save_scheduled = true,
-                    None => self.begin_save(),
-                }
+                self.begin_save();
                 Ok("Background saving started")
             }
         }

@@ -23,7 +23,7 @@ use super::error::LoadError;
 use super::machine::{Context, Output};
 use super::reload::Reload;
 use crate::config::Config;
-use crate::effect::{ConnId, Effect, FileEffect, FileEvent, FileId};
+use crate::effect::{Effect, FileEffect, FileEvent, FileId};
 use crate::layers::sharding::key_slot;
 
 pub(super) struct Loading {
@@ -47,8 +47,8 @@ pub(super) struct Loading {
     failed: bool,
     /// Set for `DEBUG RELOAD`.
     pub(super) reload: Option<Reload>,
-    /// The client that sent `DEBUG LOADAOF`.
-    client: Option<ConnId>,
+    /// Set for `DEBUG LOADAOF`.
+    is_on_request: bool,
 }
 
 pub(super) enum Stage {
@@ -79,7 +79,7 @@ impl Loading {
             has_data: false,
             failed: false,
             reload: None,
-            client: None,
+            is_on_request: false,
         }
     }
 
@@ -145,10 +145,10 @@ impl Context<'_> {
 
     /// `DEBUG LOADAOF`: replaces the data with the contents of the append-only file, once that is flushed.
     /// Call [`abandon_job`](Self::abandon_job) first: a snapshot of the old data could not be finished.
-    pub(crate) fn begin_loading_aof(&mut self, client: ConnId) {
+    pub(crate) fn begin_loading_aof(&mut self) {
         let mut loading = Loading::new(self.now, Stage::Written(self.persistence.aof.position));
         loading.aof = true;
-        loading.client = Some(client);
+        loading.is_on_request = true;
         self.persistence.loading = Some(Box::new(loading));
         self.continue_loading();
     }
@@ -437,12 +437,12 @@ impl Context<'_> {
 
     fn loaded(&mut self, mut loading: Box<Loading>) {
         self.persistence.dirty_at_save = self.persistence.changes;
-        if let Some(client) = loading.client {
+        if loading.is_on_request {
             if !self.persistence.aof.on {
                 self.persistence.aof.manifest = loading.manifest;
             }
             self.warn("Append Only File loaded by DEBUG LOADAOF");
-            return self.emit(Output::Answer(client, Ok(())));
+            return self.emit(Output::Unblock(Ok(())));
         }
         self.skip_unlisted(&mut loading.manifest);
         let seconds = self.now.since(loading.begun).0 as f64 / 1000.0;

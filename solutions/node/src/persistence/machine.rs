@@ -41,8 +41,10 @@ pub(crate) enum Output {
     Effect(Effect),
     /// Replace the small file at this path atomically.
     ReplaceFile(FileId, String, Bytes),
-    /// Unblock a client with `+OK` or an error.
-    Answer(ConnId, Result<(), &'static str>),
+    /// The shutdown that this client has requested has failed.
+    ExitRefused(ConnId),
+    /// The command that blocks the node has ended.
+    Unblock(Result<(), &'static str>),
     /// The append-only file is durable up to this position.
     Durable(u64),
 
@@ -93,10 +95,6 @@ impl Context<'_> {
         let file = self.file_ids.allocate();
         self.emit(Output::ReplaceFile(file, path, bytes));
         file
-    }
-
-    pub(super) fn answer(&mut self, clients: Vec<ConnId>, reply: Result<(), &'static str>) {
-        clients.into_iter().for_each(|client| self.emit(Output::Answer(client, reply)));
     }
 
     pub(super) fn notice(&mut self, text: impl Into<String>) {

@@ -6,20 +6,18 @@
 //! # Differences from Redis
 //!
 //! - Nothing forks. A snapshot is written in small steps between commands (see [`keyspace::Snapshot`]).
-//! - `SAVE` does not block the server. It is a `BGSAVE` whose client waits for the end. A save or rewrite
-//!   that is requested meanwhile is answered as if `SAVE` had finished, and starts afterwards.
 //! - One thread does all slow disk work in order: snapshots and every `fsync`. The small writes that clients
 //!   wait for are done immediately (`FileEffect::Record`), even while that thread is busy.
 //! - With `everysec`, Redis delays a write for up to two seconds during an `fsync`, and replies before it.
 //!   Here a reply is never sent before `write(2)`: see `aof_feed`.
 //! - A replica that cannot write its master's snapshot to disk logs the error and still comes online, because
 //!   it does not load from the file. It counts the keys as unsaved changes. Redis synchronises again.
-//! - With save points, `FLUSHALL` saves the RDB file after the commands that arrived together with it, so the
-//!   file can hold their keys. Redis saves an empty file at once, with the replication offset from before the
-//!   `FLUSHALL`.
 //! - A temporary file gets a random suffix if its name is taken. Redis overwrites the other file.
 //! - On Unix, a file that is replaced keeps its mode, and a new part of the AOF gets the manifest's. Redis
 //!   derives the mode from the umask.
+//! - With save points, `FLUSHALL` blocks the node until the RDB file is saved, as in Redis. But the save
+//!   follows the rest of its transaction, or the commands that arrived from the master together with it, so
+//!   the file can hold their keys. Redis saves an empty file, with the offset from before the `FLUSHALL`.
 //! - If the AOF's manifest is lost, new parts get higher numbers than the old ones. Redis reuses their names.
 //! - A torn last command is truncated however many zeros follow it. Redis accepts only some such files.
 //! - Clients are accepted once loading is complete, or has found data and has lasted 100 ms. Redis accepts
@@ -48,7 +46,6 @@ use crate::effect::{ConnId, FileEvent, FileId};
 use aof::Aof;
 use loading::Loading;
 pub(crate) use machine::{Context, HostState, Output};
-pub(crate) use rdb_file::NO_SHUTDOWN;
 use snapshot_job::SnapshotJob;
 
 /// The state of snapshots, the append-only file and loading.
@@ -72,9 +69,8 @@ pub(crate) struct Persistence {
     pub(crate) changes: u64,
     /// `BGSAVE SCHEDULE` waits for the snapshot in progress.
     save_scheduled: bool,
-    /// Clients whose `SAVE` waits for the current snapshot, and clients whose `SAVE` waits for the next.
-    savers: Vec<ConnId>,
-    next_savers: Vec<ConnId>,
+    /// The file that `SAVE` or `FLUSHALL` writes while the node is blocked.
+    pub(crate) foreground: Option<FileId>,
     /// The process exits when its final file is durable.
     exiting: Option<Exit>,
     /// The time of the last successful save, or of the start.
@@ -84,10 +80,8 @@ pub(crate) struct Persistence {
     last_failed: bool,
     last_duration: Option<Millis>,
     saves: u64,
-    /// `FLUSHALL` has run. An empty RDB file is written at the end of the event, after propagation.
+    /// `FLUSHALL` has run. The RDB file is saved once the command has been propagated.
     pub(crate) emptied_now: bool,
-    /// The empty RDB file that is being written for `FLUSHALL`, and the value of `changes` at the flush.
-    emptied: Option<(FileId, u64)>,
     /// The numbers of keys loaded and of keys expired in the last RDB load.
     last_load: (u64, u64),
     /// A command of the append-only file has been loaded.
@@ -158,7 +152,9 @@ impl Context<'_> {
             self.reload_saved(&event);
         } else if self.persistence.job.as_ref().is_some_and(|job| job.file() == Some(file)) {
             self.job_event(event);
-        } else if !self.emptied_event(file, &event) && !self.replica_rdb_event(file, &event) {
+        } else if self.persistence.foreground == Some(file) {
+            self.foreground_event(&event);
+        } else if !self.replica_rdb_event(file, &event) {
             self.aof_event(file, event);
         }
     }
@@ -174,10 +170,7 @@ impl Context<'_> {
         if self.persistence.job.is_some() {
             return false;
         }
-        if !self.persistence.next_savers.is_empty() {
-            self.begin_save();
-            self.persistence.savers = std::mem::take(&mut self.persistence.next_savers);
-        } else if std::mem::take(&mut self.persistence.save_scheduled) {
+        if std::mem::take(&mut self.persistence.save_scheduled) {
             self.begin_save();
         } else if self.persistence.aof.rewrite_scheduled && self.persistence.aof.may_rewrite() {
             self.begin_rewrite();

@@ -15,9 +15,7 @@ const RETRY: Millis = Millis(5000);
 impl Persistence {
     /// The number of changes since the last save.
     pub(super) fn unsaved_changes(&self) -> u64 {
-        // Count a pending save after `FLUSHALL` as done, because Redis finishes that save before replying.
-        let saved = self.emptied.map_or(self.dirty_at_save, |(_, dirty)| dirty);
-        self.changes.saturating_sub(saved)
+        self.changes.saturating_sub(self.dirty_at_save)
     }
 
     /// The error reply for writes on a master, if they are refused because of a disk failure.
@@ -35,7 +33,11 @@ impl Context<'_> {
         let pid = self.host.pid;
         self.persistence.last_try = self.now;
         self.notice(format!("Background saving started by pid {pid}"));
-        self.begin_file_job(format!("temp-{pid}.rdb"), Purpose::Save);
+        self.begin_save_job();
+    }
+
+    fn begin_save_job(&mut self) {
+        self.begin_file_job(format!("temp-{}.rdb", self.host.pid), Purpose::Save);
     }
 
     /// Redis's line names the C function that has failed. For a full disk, that is `rdbSaveRio`.
@@ -46,6 +48,9 @@ impl Context<'_> {
 
     /// Handles the success or failure of a save.
     pub(super) fn save_ended(&mut self, job: Option<&SnapshotJob>, outcome: Result<(), ()>) {
+        if self.persistence.foreground.is_some() {
+            return self.foreground_save_ended(outcome);
+        }
         // A failed final save is reported to the `SHUTDOWN` client, and does not block later writes.
         if self.persistence.exiting.is_none() {
             self.persistence.last_failed = outcome.is_err();
@@ -60,8 +65,6 @@ impl Context<'_> {
         } else {
             self.warn("Background saving error");
         }
-        let savers = std::mem::take(&mut self.persistence.savers);
-        self.answer(savers, outcome.map_err(|()| "ERR"));
         if self.persistence.exiting.is_some() {
             self.exit_after(outcome);
         }
@@ -78,50 +81,64 @@ impl Context<'_> {
         }
     }
 
-    /// Handles `FLUSHALL`, which makes a running save of the old data useless. With save points, an empty
-    /// file is written immediately, so that the deleted keys do not return after a restart.
-    pub(crate) fn save_emptied(&mut self) {
-        self.persistence.emptied_now = false;
+    /// Handles `FLUSHALL`, which makes a running save of the old data useless. With save points, the file is
+    /// saved now, so that the deleted keys do not return after a restart. Returns true if the node must
+    /// block.
+    pub(crate) fn save_emptied(&mut self) -> bool {
         if self.persistence.is_exiting() {
-            return;
+            return false;
         }
-        let again = !self.config.save.is_empty();
-        let saving = self.persistence.writes(Purpose::Save);
-        // Waiting `SAVE` clients get `OK`, because in Redis their save would end before the `FLUSHALL`.
-        if saving && (again || self.persistence.savers.is_empty()) {
-            let savers = std::mem::take(&mut self.persistence.savers);
+        if self.persistence.writes(Purpose::Save) {
             self.abandon_job();
-            self.answer(savers, Ok(()));
         }
-        if again {
-            let mut bytes = Vec::new();
-            rdb::save(self.keyspace, &self.aux(false), &mut bytes);
-            let file = self.replace_file(self.config.dbfilename.clone(), bytes.into());
-            self.persistence.emptied = Some((file, self.persistence.changes));
+        let must_save = self.persistence.has_files && !self.config.save.is_empty();
+        if must_save {
+            self.begin_foreground_save();
+        }
+        must_save
+    }
+
+    /// Starts a save that blocks the node. Only one snapshot can be written in steps, so if another is in
+    /// progress, this one is serialized at once.
+    pub(super) fn begin_foreground_save(&mut self) {
+        self.persistence.foreground = if self.persistence.job.is_some() {
+            Some(self.write_rdb_at_once())
+        } else {
+            self.begin_save_job();
+            self.persistence.job.as_ref().and_then(|job| job.file())
+        };
+    }
+
+    /// Serializes the data set in one step, and replaces the RDB file with it.
+    pub(super) fn write_rdb_at_once(&mut self) -> FileId {
+        let mut bytes = Vec::new();
+        rdb::save(self.keyspace, &self.aux(false), &mut bytes);
+        self.replace_file(self.config.dbfilename.clone(), bytes.into())
+    }
+
+    /// Handles an event of a foreground save that was serialized at once.
+    pub(super) fn foreground_event(&mut self, event: &FileEvent<'_>) {
+        match event {
+            FileEvent::Committed => self.foreground_save_ended(Ok(())),
+            FileEvent::Failed(why) => {
+                self.log_save_error(Purpose::Save, why);
+                self.foreground_save_ended(Err(()));
+            }
+            _ => {}
         }
     }
 
-    /// Handles an event of the file that `FLUSHALL` writes. Returns false if it is for another file.
-    pub(super) fn emptied_event(&mut self, file: FileId, event: &FileEvent<'_>) -> bool {
-        let Some((_, dirty)) = self.persistence.emptied.filter(|(emptied, _)| *emptied == file) else {
-            return false;
-        };
-        match event {
-            FileEvent::Committed => {
-                self.persistence.last_save = self.now;
-                self.persistence.dirty_at_save = dirty;
-                self.persistence.last_failed = false;
-                self.notice("DB saved on disk");
-            }
-            FileEvent::Failed(why) => {
-                self.persistence.last_try = self.now;
-                self.persistence.last_failed = true;
-                self.log_save_error(Purpose::Save, why);
-            }
-            _ => return true,
+    /// As in Redis, only a failed background save makes the node refuse writes.
+    fn foreground_save_ended(&mut self, outcome: Result<(), ()>) {
+        self.persistence.foreground = None;
+        if outcome.is_ok() {
+            self.persistence.dirty_at_save = self.persistence.changes;
+            self.persistence.last_save = self.now;
+            self.persistence.last_failed = false;
+            self.persistence.saves += 1;
+            self.notice("DB saved on disk");
         }
-        self.persistence.emptied = None;
-        true
+        self.emit(Output::Unblock(outcome.map_err(|()| "ERR")));
     }
 
     /// May the process exit without `FORCE`? Not before the first AOF base is complete, because until then no
@@ -160,7 +177,7 @@ impl Context<'_> {
         }
         if save.unwrap_or(!self.config.save.is_empty()) {
             self.notice("Saving the final RDB snapshot before exiting.");
-            self.begin_file_job(format!("temp-{}.rdb", self.host.pid), Purpose::Save);
+            self.begin_save_job();
             // `rdb-key-save-delay` slows down the final save too.
             if self.config.rdb_key_save_delay <= 0 {
                 self.finish_job_now();
@@ -179,7 +196,7 @@ impl Context<'_> {
 
     fn refuse_exit(&mut self, clients: Vec<ConnId>) {
         self.warn("Errors trying to shut down the server. Check the logs for more information.");
-        self.answer(clients, Err(NO_SHUTDOWN));
+        clients.into_iter().for_each(|client| self.emit(Output::ExitRefused(client)));
     }
 
     /// Exits after the final save, or cancels the shutdown if the save failed.
@@ -197,8 +214,6 @@ impl Context<'_> {
         self.emit(Output::ReadyToExit);
     }
 }
-
-pub(crate) const NO_SHUTDOWN: &str = "ERR Errors trying to SHUTDOWN. Check logs.";
 
 const MISCONF: &str = "MISCONF Redis is configured to save RDB snapshots, but it's currently unable to persist to \
 disk. Commands that may modify the data set are disabled, because this instance is configured to report errors \

@@ -1,20 +1,16 @@
 //! `DEBUG RELOAD`: saves the data set to the RDB file and loads it back.
 //!
-//! The file is serialized in one step, so it is a consistent snapshot. Until it is loaded again, clients get
-//! `-LOADING`, because their writes would be lost. If the file cannot be written or read, the data is
-//! unchanged (Redis ends up empty).
-//!
-//! A replica cannot pause its master's stream. It writes the file, but loads the same bytes from memory.
+//! The node is blocked meanwhile. If the file cannot be written or read, the data is unchanged (Redis ends up
+//! empty).
 
 use keyspace::rdb;
 
 use super::loading::Loading;
 use super::machine::{Context, Output};
 use super::snapshot_job::Purpose;
-use crate::effect::{ConnId, FileEvent, FileId};
+use crate::effect::{FileEvent, FileId};
 
 pub(super) struct Reload {
-    client: ConnId,
     /// The file that is still being written.
     pub(super) saving: Option<FileId>,
     /// Keep the existing keys.
@@ -26,28 +22,11 @@ pub(super) struct Reload {
 const NOT_LOADED: &str = "ERR Error trying to load the RDB dump";
 
 impl Context<'_> {
-    /// Starts a reload. Returns the reply if it has finished already, as it does on a replica.
-    /// Call [`abandon_job`](Self::abandon_job) first: a snapshot of the old data could not be finished.
-    pub(crate) fn begin_reload(
-        &mut self,
-        client: ConnId,
-        save: bool,
-        merge: bool,
-        replica: bool,
-    ) -> Option<Result<(), &'static str>> {
-        let name = self.config.dbfilename.clone();
-        let mut bytes = Vec::new();
-        if save || replica {
-            rdb::save(self.keyspace, &self.aux(false), &mut bytes);
-        }
-        let saving = save.then(|| self.replace_file(name.clone(), bytes.clone().into()));
-        if replica {
-            let mut loader = self.loader();
-            let loaded = loader.feed(&bytes).and_then(|()| loader.finish());
-            return Some(self.take_reloaded(loaded, merge).map_err(|_| NOT_LOADED));
-        }
-        self.begin_loading_rdb(name, Reload { client, saving, merge, broken: None });
-        None
+    /// Starts a reload. Call [`abandon_job`](Self::abandon_job) first: a snapshot of the old data could not
+    /// be finished.
+    pub(crate) fn begin_reload(&mut self, save: bool, merge: bool) {
+        let saving = save.then(|| self.write_rdb_at_once());
+        self.begin_loading_rdb(self.config.dbfilename.clone(), Reload { saving, merge, broken: None });
     }
 
     /// Handles the result of writing the file that will be reloaded.
@@ -95,7 +74,7 @@ impl Context<'_> {
             self.persistence.loading = Some(loading);
             return;
         }
-        self.emit(Output::Answer(reload.client, reload.broken.map_or(Ok(()), Err)));
+        self.emit(Output::Unblock(reload.broken.map_or(Ok(()), Err)));
     }
 
     fn take_reloaded(

@@ -280,7 +280,7 @@ impl Context<'_> {
         (self.persistence.last_failed, self.persistence.aof.failures) = (saves, rewrites);
     }
 
-    /// Cancels the snapshot in progress. Waiting clients get an error, and replicas must reconnect.
+    /// Cancels the snapshot in progress. Its replicas must reconnect.
     pub(super) fn cancel_job(&mut self) {
         let Some(job) = self.persistence.job.take() else { return };
         let (purpose, started) = (job.purpose(), job.started);

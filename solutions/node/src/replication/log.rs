@@ -92,6 +92,12 @@ impl Replication {
 }
 
 impl Context<'_> {
+    /// Feeds the replicas, without the other work of [`end_turn`](Self::end_turn).
+    pub(crate) fn feed_now(&mut self) {
+        self.replication.flush_stream();
+        self.feed_replicas();
+    }
+
     /// Does the next piece of end-of-turn work. The host executes the outputs, which may cause more work, and
     /// calls this again while [`Replication::wants_turn`].
     pub fn end_turn(&mut self) {

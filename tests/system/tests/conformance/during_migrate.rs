@@ -1,4 +1,4 @@
-//! Other clients during `MIGRATE`. Redis blocks and our node keeps serving, but the replies must be the same.
+//! Other clients during `MIGRATE`, which blocks the whole node.
 
 use std::net::TcpListener;
 
@@ -77,7 +77,7 @@ fn a_transaction_with_migrate_is_atomic() {
     }
 }
 
-/// `SWAPDB` and `REPLICAOF` wait for a key in flight, and the migrating client stays connected.
+/// `SWAPDB` and `REPLICAOF` wait for the migration, and the migrating client stays connected.
 #[test]
 fn replicaof_waits_for_a_running_migrate() {
     for kind in both() {
@@ -99,5 +99,43 @@ fn replicaof_waits_for_a_running_migrate() {
             assert_eq!(other.next_reply().expect("an answer"), answer, "{kind:?}");
         }
         assert_eq!(node.info("role"), "slave", "{kind:?}");
+    }
+}
+
+/// Each of these writes would be deleted with the migrated key, if it ran before the target has replied.
+#[test]
+fn a_write_during_migrate_runs_afterwards_and_is_kept() {
+    for (kind, write) in
+        both().into_iter().flat_map(|kind| [(kind, "COPY b a DB 0 REPLACE"), (kind, "MOVE a 0")])
+    {
+        let node = Server::start(kind, &[]);
+        node.ok("SET a old");
+        let mut target = FakeTarget::new();
+        let [mut mover, mut writer] = [node.client(), node.client()];
+        writer.ok("SELECT 1");
+        writer.ok("MSET a new b new");
+        mover
+            .send(format!("MIGRATE 127.0.0.1 {} a 0 60000\r\n", target.port()).as_bytes())
+            .expect("it is taken");
+        target.wait_for_key();
+        writer.send(format!("{write}\r\n").as_bytes()).expect("it is taken");
+        assert!(writer.is_silent(), "{kind:?}: {write}");
+        target.take(2);
+        assert_eq!(writer.next_reply().expect("its turn"), Frame::Integer(1), "{kind:?}: {write}");
+        assert_eq!(node.run("GET a"), bulk("new"), "{kind:?}: {write}");
+    }
+}
+
+#[test]
+fn commands_behind_a_blocking_one_run_although_their_client_has_left() {
+    for kind in both() {
+        let (node, target) = (Server::start(kind, &["--save", "3600", "1"]), Server::start(kind, &[]));
+        let migrate = format!("MIGRATE 127.0.0.1 {} last 0 60000", target.port());
+        for command in ["FLUSHALL", "SAVE", &migrate] {
+            node.client()
+                .send(format!("{command}\r\nSET last \"{command}\"\r\n").as_bytes())
+                .expect("it is taken");
+            wait::find(command, || (node.run("GET last") == bulk(command)).then_some(()));
+        }
     }
 }

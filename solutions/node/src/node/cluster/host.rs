@@ -111,7 +111,6 @@ impl Node {
             has_synced: self.replication.has_synced(),
             is_syncing: self.replication.is_syncing(),
             is_link_refused: self.replication.is_link_refused(),
-            is_migrating: self.migrations.has_keys_in_flight(),
             master_link: self.replication.master_link(),
         }
     }
@@ -161,9 +160,6 @@ impl Node {
             }
 
             Output::ResumeWrites => self.release_postponed(),
-            Output::PauseLater { link, replica } => {
-                self.cluster_host.pause_wanted = Some((link, replica));
-            }
         }
     }
 
@@ -345,8 +341,10 @@ impl Node {
 
     /// Applies the consequences of an event's cluster changes and saves them, at the end of the event.
     pub(crate) fn settle_cluster(&mut self) {
-        self.in_cluster(|context| context.settle());
-        self.replicate_migrations();
+        if !self.is_blocked() {
+            self.in_cluster(|context| context.settle());
+            self.replicate_migrations();
+        }
         if self.cluster.as_ref().is_some_and(|cluster| cluster.todo.save) {
             self.save_cluster();
         }

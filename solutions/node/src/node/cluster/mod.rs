@@ -7,9 +7,6 @@ mod keys;
 mod nodes_conf;
 mod routing;
 
-use core_types::NodeId;
-
-use crate::cluster::LinkId;
 pub(super) use commands::cluster;
 pub(crate) use host::BusConn;
 pub(super) use routing::set_routing_flag;
@@ -19,6 +16,4 @@ pub(super) use routing::set_routing_flag;
 pub(super) struct ClusterHost {
     pub(super) bus: host::BusConns,
     nodes_conf: nodes_conf::NodesConf,
-    /// A replica's request for a manual failover (`MFSTART`), deferred until no keys are in flight.
-    pub(super) pause_wanted: Option<(LinkId, NodeId)>,
 }

@@ -24,7 +24,8 @@
 //! Only three things wait: the reply to the command that made the change, that client's later replies, and
 //! bus packets. Redis blocks the whole server. Here, queries ([`QUERIES`]) are answered immediately, so an
 //! operator can inspect a node with a slow disk. A change that a query shows may be lost if the node crashes
-//! before the write. `FORGET` and `SET-CONFIG-EPOCH` wait for an fsync, which Redis defers.
+//! before the write. `FORGET` and `SET-CONFIG-EPOCH` wait for an fsync, which Redis defers. `SAVECONFIG`
+//! blocks the whole node.
 
 use bytes::Bytes;
 use core_types::{Args, LogLevel, NodeId};
@@ -260,14 +261,15 @@ impl Node {
             return;
         }
         let change = cluster.change();
-        if !args.is(1, "saveconfig") || self.propagation.in_unit() {
+        if !args.is(1, "saveconfig") {
             // Hold the reply without blocking the client, so that one write can cover many commands.
             let record = if cluster.todo.sync { Record::NodesOnDisk } else { Record::Nodes };
             return self.barrier.hold_from(conn, conn.sent + begin as u64, Change(record, change));
         }
         // `SAVECONFIG` replies with an error if the file cannot be written.
         let answer = conn.out.split_off(begin);
-        self.answer_when_durable(conn, answer, Change(Record::NodesOnDisk, change), args);
+        self.block_node(conn);
+        self.answer_when_durable(conn.id, answer, Change(Record::NodesOnDisk, change));
     }
 
     /// `CLUSTER SAVECONFIG`

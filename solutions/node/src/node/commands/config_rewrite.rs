@@ -3,15 +3,14 @@
 use bytes::Bytes;
 use core_types::{LogLevel, Reply};
 
-use crate::effect::{ConnId, FileEffect, FileEvent, FileId};
+use crate::effect::{FileEffect, FileEvent, FileId};
 use crate::node::Node;
 use crate::node::conn::Conn;
-use crate::reply::ReplyExt;
 
 /// Who requested the rewrite.
 pub(crate) enum RewriteFor {
-    /// A client, which is blocked until the rewrite ends.
-    Client(ConnId),
+    /// A client. The node is blocked until the rewrite ends.
+    Client,
     /// The sentinel, with the `sentinel` lines to add to the file.
     Sentinel(Vec<String>),
 }
@@ -42,19 +41,16 @@ enum Method {
     Overwrite,
 }
 
-/// `CONFIG REWRITE`; with `everything`, `DEBUG CONFIG-REWRITE-FORCE-ALL`. Blocks until the file is durable.
-pub(crate) fn rewrite(node: &mut Node, conn: &mut Conn, args: core_types::Args<'_>, everything: bool) {
+/// `CONFIG REWRITE`; with `everything`, `DEBUG CONFIG-REWRITE-FORCE-ALL`. Blocks the node.
+pub(crate) fn rewrite(node: &mut Node, conn: &mut Conn, everything: bool) {
     if node.config.file.is_empty() {
         return conn.encoder().error("ERR The server is running without a config file");
     }
-    if node.files.rewrite.is_some() {
-        return conn.encoder().error("ERR Rewriting config file: another rewrite is in progress");
-    }
-    node.rewrite_file(RewriteFor::Client(conn.id));
+    node.rewrite_file(RewriteFor::Client);
     if let Some(rewrite) = &mut node.files.rewrite {
         rewrite.everything = everything;
     }
-    node.blocking.block_until_done(conn, args);
+    node.block_node(conn);
 }
 
 impl Node {
@@ -89,7 +85,7 @@ impl Node {
             FileEvent::End | FileEvent::Missing => {
                 let (old, everything) = (std::mem::take(&mut rewrite.old), rewrite.everything);
                 let mut lines = match &rewrite.wanted_by {
-                    RewriteFor::Client(_) => Vec::new(),
+                    RewriteFor::Client => Vec::new(),
                     RewriteFor::Sentinel(lines) => {
                         lines.iter().map(|line| line.as_bytes().to_vec()).collect()
                     }
@@ -148,15 +144,14 @@ impl Node {
 
     fn rewrite_ended(&mut self, failure: Option<&str>) {
         let Some(rewrite) = self.files.rewrite.take() else { return };
-        let client = match rewrite.wanted_by {
-            RewriteFor::Client(client) => client,
-            RewriteFor::Sentinel(_) => return self.sentinel_saved(failure),
-        };
+        if let RewriteFor::Sentinel(_) = rewrite.wanted_by {
+            return self.sentinel_saved(failure);
+        }
         match failure {
             None => self.log(LogLevel::Notice, "CONFIG REWRITE executed with success."),
             Some(why) => self.warn_about(|config| &config.file, format!("CONFIG REWRITE failed: {why}")),
         }
         let outcome = failure.map_or(Ok(()), |why| Err(format!("ERR Rewriting config file: {why}")));
-        self.answer_waiting(client, |reply| reply.done(outcome));
+        self.unblock_node(outcome);
     }
 }

@@ -64,13 +64,10 @@ pub(crate) fn debug(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
         (b"reload" | b"loadaof", _) if node.is_loading() => {
             conn.encoder().error("LOADING Redis is loading the dataset in memory");
         }
-        (b"loadaof", 2) if node.replication.is_replica() => {
-            conn.encoder().error("ERR DEBUG LOADAOF needs a master: a replica's stream cannot wait");
-        }
         (b"loadaof", 2) => {
-            node.blocking.block_until_done(conn, args);
+            node.block_node(conn);
             node.in_persistence(|context| context.abandon_job());
-            node.in_persistence(|context| context.begin_loading_aof(conn.id));
+            node.in_persistence(|context| context.begin_loading_aof());
         }
         (b"aof-flush-sleep", 3) => {
             let micros = parse_integer(&args[2]).and_then(|micros| u64::try_from(micros).ok()).unwrap_or(0);
@@ -99,7 +96,7 @@ pub(crate) fn debug(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
         }
         (b"drop-cluster-packet-filter", 3) => conn.encoder().done(node.drop_packets(args)),
         (b"clusterlink", 5) if args.is(2, "kill") => conn.encoder().done(node.kill_bus_links(args)),
-        (b"config-rewrite-force-all", 2) => config_rewrite::rewrite(node, conn, args, true),
+        (b"config-rewrite-force-all", 2) => config_rewrite::rewrite(node, conn, true),
         (b"pause-cron", 3) => {
             node.pause_cron(&args[2] != b"0");
             conn.encoder().simple("OK");
@@ -174,12 +171,9 @@ fn reload(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
         return conn.encoder().error("ERR DEBUG RELOAD only supports the MERGE, NOFLUSH and NOSAVE options.");
     }
     let (save, merge) = (!has_option("nosave"), has_option("noflush") || has_option("merge"));
-    let is_replica = node.replication.is_replica();
+    node.block_node(conn);
     node.in_persistence(|context| context.abandon_job());
-    match node.in_persistence(|context| context.begin_reload(conn.id, save, merge, is_replica)) {
-        None => node.blocking.block_until_done(conn, args),
-        Some(result) => conn.encoder().done(result),
-    }
+    node.in_persistence(|context| context.begin_reload(save, merge));
 }
 
 /// `DEBUG PROTOCOL type`: one reply of that type, to test clients with.

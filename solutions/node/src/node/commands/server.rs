@@ -32,7 +32,7 @@ pub(crate) fn config(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
             node.replication.reset_sync_counts();
             conn.encoder().simple("OK");
         }
-        b"rewrite" => super::config_rewrite::rewrite(node, conn, args, false),
+        b"rewrite" => super::config_rewrite::rewrite(node, conn, false),
         _ => help::answer(&mut conn.encoder(), "CONFIG"),
     }
 }

@@ -209,8 +209,8 @@ impl Node {
 
     /// Does `end_turn` have work to do?
     pub fn wants_turn(&self) -> bool {
-        // Never end a turn inside a transaction: the stream and snapshots must not contain only part of it.
-        self.replication.wants_turn() && !self.has_blocked_transaction()
+        // The end of a turn may run commands or begin a snapshot, so a blocked node must not reach it.
+        self.replication.wants_turn() && !self.is_blocked()
     }
 
     /// Feeds the replicas, after the driver has delivered all available input.
@@ -224,7 +224,10 @@ impl Node {
     /// Ends the turn after each event, unless the driver has called `defer_feeding`.
     #[inline]
     pub(super) fn auto_end_turn(&mut self) {
-        if !self.replication_host.deferred {
+        if self.is_blocked() {
+            // Earlier writes are being acknowledged, so the replicas must not have to wait for them.
+            self.in_replication(|context| context.feed_now());
+        } else if !self.replication_host.deferred {
             self.end_turn(self.now);
         }
     }

@@ -5,7 +5,8 @@
 //! A vote that is announced and then lost in a crash could be cast twice. So all outputs *after* an
 //! [`Output::Save`] wait until the file is durable, and so does the reply to the command that caused the
 //! save. The machine keeps handling ticks and replies meanwhile, and its outputs queue up. One write covers
-//! all saves that were requested before it began.
+//! all saves that were requested before it began. An operator's command, such as `SENTINEL SET`, blocks the
+//! whole sentinel until its save ends, as in Redis.
 
 mod view;
 
@@ -255,7 +256,8 @@ pub(crate) fn sentinel(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
         return node.blocking.block_until_done(conn, args);
     }
     // A vote that was just cast may not be durable yet, so a repeated request for it must wait too.
-    let depends = host.machine.wants_to_save() || args.is(1, "is-master-down-by-addr");
+    let is_from_peer = args.is(1, "is-master-down-by-addr");
+    let depends = host.machine.wants_to_save() || is_from_peer;
     node.serve_sentinel();
     // Changes made while the file is being written are saved by the next write.
     let next = |host: &SentinelHost| host.saves + u64::from(host.queue.contains(&Output::Save));
@@ -263,7 +265,12 @@ pub(crate) fn sentinel(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     if !depends || node.barrier.is_durable(change) {
         return conn.out.extend_from_slice(&answer);
     }
-    node.answer_when_durable(conn, answer, change, args);
+    if is_from_peer {
+        node.blocking.block_until_done(conn, args);
+    } else {
+        node.block_node(conn);
+    }
+    node.answer_when_durable(conn.id, answer, change);
 }
 
 /// `PUBLISH` on a sentinel, which accepts only hello messages from other sentinels.

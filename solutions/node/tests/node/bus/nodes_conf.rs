@@ -112,11 +112,13 @@ fn a_slow_disk_does_not_block_read_only_cluster_commands() {
         let answer = node.call_on_new_conn(&format!("CLUSTER {asks}"));
         assert!(!answer.is_empty() && !answer.starts_with('-'), "{asks}: {answer:?}");
     }
-    for changes in ["ADDSLOTS 1", "SETSLOT 1 STABLE", "SAVECONFIG"] {
+    for changes in ["ADDSLOTS 1", "SETSLOT 1 STABLE"] {
         assert_eq!(node.call_on_new_conn(&format!("CLUSTER {changes}")), "", "{changes}");
     }
     let asked = node.call_on_new_conn("CLUSTER LINKS");
     node.recv(inbound, &fake_packets::ping(peer));
     assert!(node.sent(inbound).kinds().is_empty(), "packets wait");
     assert_ne!(node.call_on_new_conn("CLUSTER LINKS"), asked, "and their bytes are counted");
+    assert_eq!(node.call_on_new_conn("CLUSTER SAVECONFIG"), "");
+    assert_eq!(node.call_on_new_conn("PING"), "", "this one blocks the node");
 }

@@ -24,7 +24,7 @@ fn a_failed_write_leaves_no_temporary_file() {
 }
 
 #[test]
-fn save_can_overlap_with_bgsave_and_bgrewriteaof() {
+fn save_runs_during_a_rewrite_and_later_commands_wait_for_it() {
     let mut process = Process::with("");
     process.call_on_new_conn("SET a 1");
     let clients: Vec<_> = (0..4).map(|_| process.client()).collect();
@@ -33,17 +33,16 @@ fn save_can_overlap_with_bgsave_and_bgrewriteaof() {
     process.work();
     process.pass(100);
     assert_eq!(process.take(clients[1]), "+OK\r\n");
-    // Redis blocks during a `SAVE`, so in Redis these commands would all run after it and succeed.
     assert_eq!(process.call_before_disk(clients[1], "SAVE"), "");
     assert_eq!(process.call_before_disk(clients[2], "SAVE"), "");
-    assert_eq!(process.call_before_disk(clients[3], "BGSAVE"), "+Background saving started\r\n");
-    assert_eq!(
-        process.call_before_disk(clients[3], "BGREWRITEAOF"),
-        "+Background append only file rewriting started\r\n"
-    );
+    assert_eq!(process.call_before_disk(clients[3], "BGSAVE\r\nBGREWRITEAOF"), "");
     process.work();
     process.pass(100);
     assert_eq!((process.take(clients[1]), process.take(clients[2])), ("+OK\r\n".into(), "+OK\r\n".into()));
+    assert_eq!(
+        process.take(clients[3]),
+        "+Background saving started\r\n+Background append only file rewriting scheduled\r\n"
+    );
     process.pass(300);
     assert!(process.call_on_new_conn("INFO persistence").contains("rdb_saves:4"), "{:#?}", process.log);
     assert!(process.disk.files.keys().any(|name| name.ends_with("base.rdb")), "{:#?}", process.log);
