@@ -297,11 +297,11 @@ impl Db {
         removed.entry
     }
 
-    /// The approximate size of the key at a position and its value, in bytes.
-    pub(crate) fn memory_at(&self, position: usize) -> usize {
+    /// The approximate size of the key at a position and its value in bytes, from this many elements.
+    pub(crate) fn memory_at(&self, position: usize, samples: usize) -> usize {
         let (key, entry) = self.at(position);
         let expiry = if entry.expire_at().is_some() { size_of::<u32>() } else { 0 };
-        Dict::<KeyEntry>::BYTES_PER_SLOT + key.len() + expiry + entry.value.memory()
+        Dict::<KeyEntry>::BYTES_PER_SLOT + key.len() + expiry + entry.value.memory(samples)
     }
 
     pub(crate) fn delete_at(&mut self, position: usize) {

@@ -2,6 +2,7 @@ use crate::Compact;
 use crate::dict::{Chunks, Dict, Slot};
 use crate::element_writer::Element;
 use crate::packed::{At, Item, Packed};
+use crate::sampling::estimate_sum;
 
 /// A hash: fields, each with a value.
 ///
@@ -57,7 +58,7 @@ impl Fields {
     }
 
     /// The size of each field and its value, in bytes.
-    pub(crate) fn sizes(&self) -> impl Iterator<Item = usize> {
+    pub(crate) fn sizes(&self) -> impl ExactSizeIterator<Item = usize> {
         self.0.iter().map(|field| field.name.len() + field.value.len())
     }
 
@@ -109,11 +110,13 @@ impl Hash {
         self.len() == 0
     }
 
-    /// The approximate heap size in bytes.
-    pub(crate) fn memory(&self) -> usize {
+    /// The approximate heap size in bytes, from this many elements.
+    pub(crate) fn memory(&self, samples: usize) -> usize {
         match self {
             Hash::Packed(packed) => packed.size(),
-            Hash::Table(table) => size_of::<Fields>() + table.0.memory() + table.sizes().sum::<usize>(),
+            Hash::Table(table) => {
+                size_of::<Fields>() + table.0.memory() + estimate_sum(table.sizes(), samples)
+            }
         }
     }
 

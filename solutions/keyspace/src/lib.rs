@@ -42,6 +42,7 @@ mod number;
 /// Small sequences stored in a single allocation.
 pub mod packed;
 pub mod rdb;
+mod sampling;
 mod score;
 mod set;
 mod slots;

@@ -3,6 +3,7 @@ use std::ops::{Deref, DerefMut};
 use std::sync::Arc;
 
 use crate::packed::{Item, Packed};
+use crate::sampling::estimate_sum;
 
 /// A list: a deque of nodes, each of which packs a short run of elements.
 ///
@@ -90,7 +91,7 @@ impl List {
     }
 
     /// The size of each node, in bytes.
-    pub(crate) fn node_sizes(&self) -> impl Iterator<Item = usize> {
+    pub(crate) fn node_sizes(&self) -> impl ExactSizeIterator<Item = usize> {
         self.nodes.iter().map(|node| node.size())
     }
 
@@ -104,9 +105,9 @@ impl List {
         self.len == 0
     }
 
-    /// The approximate size in bytes.
-    pub(crate) fn memory(&self) -> usize {
-        let nodes: usize = self.node_sizes().sum();
+    /// The approximate size in bytes, from this many nodes.
+    pub(crate) fn memory(&self, samples: usize) -> usize {
+        let nodes = estimate_sum(self.node_sizes(), samples);
         size_of::<List>() + self.nodes.capacity() * size_of::<Node>() + nodes
     }
 
@@ -293,14 +294,14 @@ impl List {
     /// Removes up to `limit` elements equal to `text`, searching from one end. Returns their number.
     pub fn remove_equal(&mut self, text: &[u8], from: End, limit: usize) -> usize {
         let item = Item::new(text);
-        let mut left = limit;
+        let (mut left, mut has_empty_node) = (limit, false);
         for index in 0..self.nodes.len() {
             if left == 0 {
                 break;
             }
             let index = if from == End::Front { index } else { self.nodes.len() - 1 - index };
             let node = &mut self.nodes[index];
-            if matches!(node, Node::Shared(_)) && !node.iter().any(|found| found == item) {
+            if !node.iter().any(|found| found == item) {
                 continue;
             }
             let skip = match from {
@@ -308,8 +309,11 @@ impl List {
                 End::Back => node.iter().filter(|found| *found == item).count().saturating_sub(left),
             };
             left -= node.remove_equal(item, skip, left);
+            has_empty_node |= node.is_empty();
         }
-        self.nodes.retain(|node| !node.is_empty());
+        if has_empty_node {
+            self.nodes.retain(|node| !node.is_empty());
+        }
         self.len -= limit - left;
         limit - left
     }

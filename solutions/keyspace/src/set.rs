@@ -3,6 +3,7 @@ use crate::element_writer::Element;
 use crate::intset::IntSet;
 use crate::keyspace::Compact;
 use crate::packed::Item;
+use crate::sampling::estimate_sum;
 use crate::value::Digits;
 
 /// A set.
@@ -57,7 +58,7 @@ impl Members {
     }
 
     /// The length of each of the members, in bytes.
-    pub(crate) fn sizes(&self) -> impl Iterator<Item = usize> {
+    pub(crate) fn sizes(&self) -> impl ExactSizeIterator<Item = usize> {
         self.0.iter().map(|member| member.text.len())
     }
 
@@ -179,11 +180,11 @@ impl Set {
         (0..self.len()).map(|index| self.at(index))
     }
 
-    /// The approximate heap size in bytes.
-    pub(crate) fn memory(&self) -> usize {
+    /// The approximate heap size in bytes, from this many elements.
+    pub(crate) fn memory(&self, samples: usize) -> usize {
         match self {
             Set::Ints(ints) => size_of::<i64>() * ints.len(),
-            Set::Members(members) => members.0.memory() + members.sizes().sum::<usize>(),
+            Set::Members(members) => members.0.memory() + estimate_sum(members.sizes(), samples),
         }
     }
 

@@ -46,5 +46,5 @@ impl<'a> Undo<'a> {
 fn is_small(value: &Value) -> bool {
     let elements = if matches!(value, Value::String(_)) { 1 } else { value.len() };
     // Check the element count first, because computing the memory visits every element.
-    elements <= MAX_ELEMENTS && value.memory() <= MAX_BYTES
+    elements <= MAX_ELEMENTS && value.memory(crate::sampling::ALL) <= MAX_BYTES
 }

@@ -33,16 +33,16 @@ impl Value {
         }
     }
 
-    /// The approximate heap size in bytes.
-    pub(crate) fn memory(&self) -> usize {
+    /// The approximate heap size in bytes, from this many elements.
+    pub(crate) fn memory(&self, samples: usize) -> usize {
         match self {
             Value::String(Str::Int(_)) => 0,
             Value::String(Str::Bytes(bytes)) => bytes.capacity(),
             Value::String(Str::Shared(shared)) => shared.as_slice().len(),
-            Value::List(list) => list.memory(),
-            Value::Hash(hash) => hash.memory(),
-            Value::Set(set) => set.memory(),
-            Value::Zset(zset) => zset.memory(),
+            Value::List(list) => list.memory(samples),
+            Value::Hash(hash) => hash.memory(samples),
+            Value::Set(set) => set.memory(samples),
+            Value::Zset(zset) => zset.memory(samples),
         }
     }
 

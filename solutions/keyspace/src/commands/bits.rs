@@ -3,7 +3,7 @@
 use core_types::Args;
 
 use super::strings::overwrite;
-use super::{Ctx, integer, store};
+use super::{Ctx, integer, read_all, store};
 use crate::context::{ErrorReply, Outcome};
 use crate::value::{Digits, Str, Value};
 use crate::{Classes, errors};
@@ -81,18 +81,34 @@ impl BitRange {
         Ok(BitRange { first: start * unit, last: end * unit + unit - 1 })
     }
 
-    /// The bytes that cover this range. Bits outside the range are set to `filled`.
-    fn bytes(self, text: &[u8], filled: bool) -> impl Iterator<Item = u8> + '_ {
-        let (first, last) = ((self.first >> 3) as usize, (self.last >> 3) as usize);
-        let count = if self.first > self.last { 0 } else { last - first + 1 };
-        let head = 0xffu8 >> (self.first & 7);
-        let tail = 0xffu8 << (7 - (self.last & 7));
-        let fill = if filled { 0xff } else { 0 };
-        text.iter().skip(first).take(count).enumerate().map(move |(index, byte)| {
-            let mask = if index == 0 { head } else { 0xff } & if index + 1 == count { tail } else { 0xff };
-            byte & mask | fill & !mask
-        })
+    /// The bytes that cover this range, in three parts: the first byte, the whole bytes, and the last byte.
+    /// Bits outside the range are those of `fill`, and a byte that is missing equals it.
+    fn split(self, text: &[u8], fill: u8) -> (u8, &[u8], u8) {
+        if self.first > self.last {
+            return (fill, &[], fill);
+        }
+        let (head, tail) = (0xffu8 >> (self.first & 7), 0xffu8 << (7 - (self.last & 7)));
+        let masked = |byte: u8, mask: u8| byte & mask | fill & !mask;
+        match &text[(self.first >> 3) as usize..=(self.last >> 3) as usize] {
+            [first, whole @ .., last] => (masked(*first, head), whole, masked(*last, tail)),
+            only => (masked(only[0], head & tail), &[], fill),
+        }
     }
+}
+
+/// The number of bits that are set. It reads words, which the compiler turns into vector instructions.
+fn count_ones(bytes: &[u8]) -> u64 {
+    let (words, rest) = bytes.as_chunks();
+    let in_words: u64 = words.iter().map(|word| u64::from(u64::from_ne_bytes(*word).count_ones())).sum();
+    in_words + rest.iter().map(|byte| u64::from(byte.count_ones())).sum::<u64>()
+}
+
+/// The index of the first bit that differs from `fill`, which is 0 or 0xff.
+fn first_other_bit(bytes: &[u8], fill: u8) -> Option<usize> {
+    const BLOCK: usize = 32;
+    let skipped = BLOCK * bytes.as_chunks().0.iter().take_while(|block| **block == [fill; BLOCK]).count();
+    let index = skipped + bytes[skipped..].iter().position(|byte| *byte != fill)?;
+    Some(8 * index + (bytes[index] ^ fill).leading_zeros() as usize)
 }
 
 pub(crate) fn bitcount(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
@@ -110,8 +126,8 @@ pub(crate) fn bitcount(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
             return ctx.reply_integer(0);
         }
     }
-    let bits = BitRange::parse(args, 2, text.len())?;
-    ctx.reply_integer(bits.bytes(text, false).map(|byte| i64::from(byte.count_ones())).sum())
+    let (first, whole, last) = BitRange::parse(args, 2, text.len())?.split(text, 0);
+    ctx.reply_integer((count_ones(&[first, last]) + count_ones(whole)) as i64)
 }
 
 pub(crate) fn bitpos(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
@@ -131,14 +147,12 @@ pub(crate) fn bitpos(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     }
     let bits = BitRange::parse(args, 3, text.len())?;
     // Bits outside the range never match.
-    let found = bits
-        .bytes(text, !wanted)
-        .map(|byte| if wanted { byte.leading_zeros() } else { byte.leading_ones() })
-        .enumerate()
-        .find(|(_, skipped)| *skipped < 8)
-        .map(|(index, skipped)| (bits.first >> 3 << 3) + index as i64 * 8 + i64::from(skipped));
+    let fill = if wanted { 0 } else { 0xff };
+    let (first, whole, last) = bits.split(text, fill);
+    let parts = [(0, &[first][..]), (1, whole), (1 + whole.len(), &[last][..])];
+    let found = parts.iter().find_map(|(start, part)| Some(8 * start + first_other_bit(part, fill)?));
     ctx.reply.integer(match found {
-        Some(bit) => bit,
+        Some(bit) => (bits.first >> 3 << 3) + bit as i64,
         // Without an end argument, a non-empty range is treated as padded with zeros.
         None if !wanted && args.len() < 5 && bits.first <= bits.last => text.len() as i64 * 8,
         None => -1,
@@ -146,52 +160,82 @@ pub(crate) fn bitpos(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     Ok(())
 }
 
-pub(crate) fn bitop(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
-    let is_newer = |name: &str| ctx.is_propagated() && args.is(1, name);
-    let operation: fn(u8, u8) -> u8 = match () {
-        () if args.is(1, "AND") => |a, b| a & b,
-        () if args.is(1, "OR") => |a, b| a | b,
-        () if args.is(1, "XOR") => |a, b| a ^ b,
-        () if args.is(1, "NOT") => |a, _| !a,
-        // Added in Redis 8.2. `DIFF`, `DIFF1` and `ANDOR` combine the first source with the OR of the rest.
-        () if is_newer("DIFF") => |a, b| a & !b,
-        () if is_newer("DIFF1") => |a, b| !a & b,
-        () if is_newer("ANDOR") => |a, b| a & b,
-        () if is_newer("ONE") => |a, b| a ^ b,
-        () => return Err(errors::SYNTAX.into()),
-    };
-    if args.is(1, "NOT") && args.len() != 4 {
-        return Err("ERR BITOP NOT must be called with a single source key.".into());
-    }
-    let mut texts = Vec::with_capacity(args.len() - 3);
-    for key in args.from(3).iter() {
-        texts.push(match ctx.read(key) {
-            Some(position) => ctx.keyspace.db(ctx.db).at(position).1.value.as_string()?.to_vec(),
-            None => Vec::new(),
-        });
-    }
-    // Shorter strings are padded with zeros.
-    let length = texts.iter().map(Vec::len).max().unwrap_or(0);
-    let mut result = texts.remove(0);
-    result.resize(length, 0);
-    if args.is(1, "NOT") {
-        result.iter_mut().for_each(|byte| *byte = operation(*byte, 0));
-    } else if ["AND", "OR", "XOR"].iter().any(|name| args.is(1, name)) {
-        texts.iter().for_each(|text| combine(&mut result, text, operation));
-    } else {
-        // `any` has the bits that are set in at least one of the other sources, `several` in at least two.
-        let (mut any, mut several) = (vec![0; length], vec![0; length]);
-        for text in &texts {
-            for ((any, several), byte) in any.iter_mut().zip(&mut several).zip(text) {
-                *several |= *any & byte;
-                *any |= byte;
+/// What `BITOP` computes.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Operation {
+    And,
+    Or,
+    Xor,
+    Not,
+    // The next four were added in Redis 8.2.
+    Diff,
+    Diff1,
+    AndOr,
+    One,
+}
+
+impl Operation {
+    /// The result for these sources. Shorter ones are padded with zeros.
+    fn apply(self, first: &[u8], others: &[&[u8]]) -> Vec<u8> {
+        let length = others.iter().map(|text| text.len()).fold(first.len(), usize::max);
+        let mut result = Vec::with_capacity(length);
+        result.extend_from_slice(first);
+        result.resize(length, 0);
+        let union_of_others = || {
+            let mut union = vec![0; length];
+            others.iter().for_each(|text| combine(&mut union, text, |a, b| a | b));
+            union
+        };
+        match self {
+            Operation::And => others.iter().for_each(|text| combine(&mut result, text, |a, b| a & b)),
+            Operation::Or => others.iter().for_each(|text| combine(&mut result, text, |a, b| a | b)),
+            Operation::Xor => others.iter().for_each(|text| combine(&mut result, text, |a, b| a ^ b)),
+            Operation::Not => combine(&mut result, &[], |a, _| !a),
+            Operation::Diff => combine(&mut result, &union_of_others(), |a, b| a & !b),
+            Operation::Diff1 => combine(&mut result, &union_of_others(), |a, b| !a & b),
+            Operation::AndOr => combine(&mut result, &union_of_others(), |a, b| a & b),
+            Operation::One => {
+                // `result` collects the bits that are set in any source, and `several` those set in two.
+                let mut several = vec![0; length];
+                for text in others {
+                    for ((any, several), byte) in result.iter_mut().zip(&mut several).zip(*text) {
+                        *several |= *any & byte;
+                        *any |= byte;
+                    }
+                }
+                combine(&mut result, &several, |a, b| a & !b);
             }
         }
-        combine(&mut result, &any, operation);
-        if args.is(1, "ONE") {
-            combine(&mut result, &several, |a, b| a & !b);
-        }
+        result
     }
+}
+
+pub(crate) fn bitop(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
+    let is_newer = |name: &str| ctx.is_propagated() && args.is(1, name);
+    let operation = match () {
+        () if args.is(1, "AND") => Operation::And,
+        () if args.is(1, "OR") => Operation::Or,
+        () if args.is(1, "XOR") => Operation::Xor,
+        () if args.is(1, "NOT") => Operation::Not,
+        () if is_newer("DIFF") => Operation::Diff,
+        () if is_newer("DIFF1") => Operation::Diff1,
+        () if is_newer("ANDOR") => Operation::AndOr,
+        () if is_newer("ONE") => Operation::One,
+        () => return Err(errors::SYNTAX.into()),
+    };
+    if operation == Operation::Not && args.len() != 4 {
+        return Err("ERR BITOP NOT must be called with a single source key.".into());
+    }
+    let positions = read_all(ctx, args.from(3).iter(), |value| value.as_string().map(drop))?;
+    let db = ctx.keyspace.db(ctx.db);
+    let mut digits: Vec<Digits> = positions.iter().map(|_| Digits::default()).collect();
+    let mut texts = Vec::with_capacity(positions.len());
+    for (position, digits) in positions.iter().zip(&mut digits) {
+        let string = position.map(|position| db.at(position).1.value.as_string()).transpose()?;
+        texts.push(string.map_or(&[][..], |string| string.as_bytes(digits)));
+    }
+    let result = operation.apply(texts[0], &texts[1..]);
+    let length = result.len();
     let result = (length > 0).then_some(Value::String(Str::Bytes(result)));
     if store(ctx, &args[2], result, (Classes::STRING, "set")) {
         if let Some(position) = ctx.keyspace.db(ctx.db).find(&args[2]) {
@@ -203,7 +247,8 @@ pub(crate) fn bitop(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
 }
 
 /// Combines each byte of `result` with the same byte of `other`, which is padded with zeros.
-fn combine(result: &mut [u8], other: &[u8], operation: fn(u8, u8) -> u8) {
-    let other = other.iter().copied().chain(std::iter::repeat(0));
-    result.iter_mut().zip(other).for_each(|(byte, other)| *byte = operation(*byte, other));
+fn combine(result: &mut [u8], other: &[u8], operation: impl Fn(u8, u8) -> u8) {
+    let (both, padded) = result.split_at_mut(other.len());
+    both.iter_mut().zip(other).for_each(|(byte, other)| *byte = operation(*byte, *other));
+    padded.iter_mut().for_each(|byte| *byte = operation(*byte, 0));
 }

@@ -135,3 +135,18 @@ impl Ctx<'_> {
         Ok(())
     }
 }
+
+/// The positions of `keys`, with `None` for missing ones. Fails if `check` refuses a value.
+fn read_all<'a>(
+    ctx: &mut Ctx<'_>,
+    keys: impl Iterator<Item = &'a [u8]> + Clone,
+    check: impl Fn(&Value) -> Result<(), crate::WrongType>,
+) -> Result<Vec<Option<usize>>, ErrorReply> {
+    for key in keys.clone() {
+        if let Some(position) = ctx.read(key) {
+            check(&ctx.keyspace.db(ctx.db).at(position).1.value)?;
+        }
+    }
+    // Look up the keys again: deleting an expired key in the loop above may have moved others.
+    Ok(keys.map(|key| ctx.find_in(ctx.db, key)).collect())
+}

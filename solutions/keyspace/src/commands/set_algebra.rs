@@ -2,7 +2,8 @@
 
 use core_types::Args;
 
-use super::{Ctx, NEGATIVE_LIMIT, NUMKEYS, at_least, store};
+use super::zset_algebra::{self, Input};
+use super::{Ctx, NEGATIVE_LIMIT, NUMKEYS, at_least, read_all, store};
 use crate::context::{ErrorReply, Outcome};
 use crate::value::{Digits, Value};
 use crate::{Classes, Item, Keyspace, Set, errors};
@@ -21,13 +22,7 @@ fn look_up<'a>(
     ctx: &mut Ctx<'_>,
     keys: impl Iterator<Item = &'a [u8]> + Clone,
 ) -> Result<Vec<Option<usize>>, ErrorReply> {
-    for key in keys.clone() {
-        if let Some(position) = ctx.read(key) {
-            ctx.keyspace.db(ctx.db).at(position).1.value.as_set()?;
-        }
-    }
-    // Look up the keys again: deleting an expired key in the loop above may have moved others.
-    Ok(keys.map(|key| ctx.find_in(ctx.db, key)).collect())
+    read_all(ctx, keys, |value| value.as_set().map(drop))
 }
 
 fn inputs<'k>(keyspace: &'k Keyspace, db: usize, positions: &[Option<usize>]) -> Vec<Option<&'k Set>> {
@@ -47,16 +42,19 @@ fn intersection<'s>(sets: &[Option<&'s Set>]) -> Box<dyn Iterator<Item = Item<'s
 }
 
 /// The members of the first of `sets` that are in none of the others.
-fn difference<'s>(sets: &[Option<&'s Set>]) -> Box<dyn Iterator<Item = Item<'s>> + 's> {
-    let others: Vec<&Set> = sets[1..].iter().copied().flatten().collect();
-    let first = sets[0].into_iter().flat_map(Set::iter);
-    Box::new(first.filter(move |member| !others.iter().any(|set| set.contains_item(*member))))
+fn difference<'s>(sets: &[Option<&'s Set>], seed: u64) -> Box<dyn Iterator<Item = Item<'s>> + 's> {
+    let inputs: Vec<_> = sets.iter().map(|set| set.map_or(Input::Missing, Input::Set)).collect();
+    Box::new(zset_algebra::difference(&inputs, seed).map(|(member, _)| member))
 }
 
-fn members<'s>(operation: Operation, sets: Vec<Option<&'s Set>>) -> Box<dyn Iterator<Item = Item<'s>> + 's> {
+fn members<'s>(
+    operation: Operation,
+    sets: Vec<Option<&'s Set>>,
+    seed: u64,
+) -> Box<dyn Iterator<Item = Item<'s>> + 's> {
     match operation {
         Intersection => intersection(&sets),
-        Difference => difference(&sets),
+        Difference => difference(&sets, seed),
         // The result may contain duplicates.
         Union => Box::new(sets.into_iter().flatten().flat_map(Set::iter)),
     }
@@ -77,10 +75,10 @@ fn reply(operation: Operation, ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     let union;
     let members: Vec<Item<'_>> = match operation {
         Union => {
-            union = collect(members(Union, sets), ctx.keyspace);
+            union = collect(members(Union, sets, ctx.keyspace.hash_seed), ctx.keyspace);
             union.iter().collect()
         }
-        _ => members(operation, sets).collect(),
+        _ => members(operation, sets, ctx.keyspace.hash_seed).collect(),
     };
     let mut digits = Digits::default();
     ctx.reply.set(members.len());
@@ -91,7 +89,7 @@ fn reply(operation: Operation, ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
 fn store_result(operation: Operation, ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     let positions = look_up(ctx, args.from(2).iter())?;
     let sets = inputs(ctx.keyspace, ctx.db, &positions);
-    let result = collect(members(operation, sets), ctx.keyspace);
+    let result = collect(members(operation, sets, ctx.keyspace.hash_seed), ctx.keyspace);
     let len = result.len();
     let event = match operation {
         Intersection => "sinterstore",

@@ -98,16 +98,19 @@ fn sort_key(ctx: &mut Ctx<'_>, args: Args<'_>, may_store: bool) -> Outcome {
             // A set's order may differ on a replica, so sort the members before storing them.
             (skip_sort, query.alpha, query.by) = (false, true, None);
         }
-        elements = load(value)?;
-        if skip_sort && query.descending && !matches!(value, Value::Set(_)) {
+        // Without sorting, only the elements within `LIMIT` are read.
+        let len = value.len();
+        let (first, count) = if skip_sort { query.slice(len) } else { (0, len) };
+        let is_reversed = skip_sort && query.descending && !matches!(value, Value::Set(_));
+        elements = load(value, if is_reversed { len - first - count } else { first }, count)?;
+        if is_reversed {
             elements.reverse();
         }
     }
     if !skip_sort {
         order(ctx, &query, &mut elements)?;
     }
-    let (first, count) = query.slice(elements.len());
-    let shown = elements.into_iter().skip(first).take(count);
+    let shown = elements.into_iter();
     let shown: Vec<Option<Text>> = if query.get.is_empty() {
         shown.map(Some).collect()
     } else {
@@ -130,12 +133,13 @@ fn sort_key(ctx: &mut Ctx<'_>, args: Args<'_>, may_store: bool) -> Outcome {
     Ok(())
 }
 
-fn load(value: &Value) -> Result<Vec<Text>, ErrorReply> {
+/// `count` elements from index `first` on.
+fn load(value: &Value, first: usize, count: usize) -> Result<Vec<Text>, ErrorReply> {
     let text = |item: Item<'_>| item.to_vec();
     Ok(match value {
-        Value::List(list) => list.iter().map(text).collect(),
-        Value::Set(set) => set.iter().map(text).collect(),
-        Value::Zset(zset) => zset.iter().map(|(member, _)| text(member)).collect(),
+        Value::List(list) => list.iter_from(first).take(count).map(text).collect(),
+        Value::Set(set) => (first..first + count).map(|index| text(set.at(index))).collect(),
+        Value::Zset(zset) => zset.range(first, count, false).map(|(member, _)| text(member)).collect(),
         _ => return Err(errors::WRONG_TYPE.into()),
     })
 }
@@ -143,44 +147,53 @@ fn load(value: &Value) -> Result<Vec<Text>, ErrorReply> {
 /// The sort key of an element.
 enum Weight {
     Number(f64),
+    /// The element itself, compared as text.
+    Element,
     /// `None` stands for a missing key, and sorts first.
     Text(Option<Text>),
 }
 
-/// Sorts the elements. Ties between numeric weights are broken by comparing the elements' bytes.
+/// Sorts the elements, and keeps those within `LIMIT`. Ties between numeric weights are broken by comparing
+/// the elements' bytes, and other ties by the original order.
 fn order(ctx: &mut Ctx<'_>, query: &Query<'_>, elements: &mut Vec<Text>) -> Outcome {
     let mut weighted = Vec::with_capacity(elements.len());
     let mut readable = true;
-    for element in elements.drain(..) {
-        let text = match query.by {
-            Some(pattern) => look_up(ctx, pattern, &element),
-            None => Some(element.clone()),
-        };
-        let weight = match text {
-            text if query.alpha => Weight::Text(text),
-            None => Weight::Number(0.0),
-            Some(text) => {
-                let number = parse_weight(&text);
+    for (index, element) in elements.iter().enumerate() {
+        let weight = match query.by.map(|pattern| look_up(ctx, pattern, element)) {
+            None if query.alpha => Weight::Element,
+            Some(text) if query.alpha => Weight::Text(text),
+            Some(None) => Weight::Number(0.0),
+            text => {
+                let number = parse_weight(text.flatten().as_ref().unwrap_or(element));
                 readable &= number.is_some();
                 Weight::Number(number.unwrap_or(0.0))
             }
         };
-        weighted.push((weight, element));
+        weighted.push((weight, index));
     }
     if !readable {
         return Err("ERR One or more scores can't be converted into double".into());
     }
-    weighted.sort_by(|(a, first), (b, second)| {
+
+    let compare = |(a, first): &(Weight, usize), (b, second): &(Weight, usize)| {
+        let by_bytes = || elements[*first].cmp(&elements[*second]);
         let ordering = match (a, b) {
             (Weight::Number(a), Weight::Number(b)) => {
-                a.partial_cmp(b).expect("no weight is a NaN").then_with(|| first.cmp(second))
+                a.partial_cmp(b).expect("no weight is a NaN").then_with(by_bytes)
             }
+            (Weight::Element, Weight::Element) => by_bytes(),
             (Weight::Text(a), Weight::Text(b)) => a.cmp(b),
             _ => unreachable!("all weights are of one kind"),
         };
-        if query.descending { ordering.reverse() } else { ordering }
-    });
-    elements.extend(weighted.into_iter().map(|(_, element)| element));
+        if query.descending { ordering.reverse() } else { ordering }.then(first.cmp(second))
+    };
+    let (first, count) = query.slice(elements.len());
+    if first + count < weighted.len() {
+        weighted.select_nth_unstable_by(first + count, compare);
+        weighted.truncate(first + count);
+    }
+    weighted.sort_unstable_by(compare);
+    *elements = weighted[first..].iter().map(|(_, index)| std::mem::take(&mut elements[*index])).collect();
     Ok(())
 }
 

@@ -1,12 +1,14 @@
 //! Intersections, unions and differences of sorted sets and sets.
 
+use std::cmp::Reverse;
+
 use core_types::Args;
 use foldhash::fast::FixedState;
-use indexmap::IndexMap;
+use indexmap::{IndexMap, IndexSet};
 
 use super::set_algebra::Operation::{self, Difference, Intersection, Union};
 use super::zsets::reply_members;
-use super::{Ctx, NEGATIVE_LIMIT, at_least, integer, store};
+use super::{Ctx, NEGATIVE_LIMIT, at_least, integer, read_all, store};
 use crate::context::{ErrorReply, Outcome};
 use crate::score::parse_score;
 use crate::value::{Digits, Value, WrongType};
@@ -46,7 +48,7 @@ fn zero_if_nan(score: f64) -> f64 {
 
 /// One input: a sorted set, or a set whose members all have the score 1.
 #[derive(Clone, Copy)]
-enum Input<'k> {
+pub(super) enum Input<'k> {
     Zset(&'k Zset),
     Set(&'k Set),
     Missing,
@@ -128,14 +130,8 @@ fn parse(
     let rest = args.len() - first - 1;
     let count = usize::try_from(count).ok().filter(|count| *count <= rest).ok_or(errors::SYNTAX)?;
     let keys = args.iter().skip(first + 1).take(count);
-    for key in keys.clone() {
-        if let Some(position) = ctx.read(key) {
-            Input::new(&ctx.keyspace.db(ctx.db).at(position).1.value)?;
-        }
-    }
+    let positions = read_all(ctx, keys, |value| Input::new(value).map(drop))?;
     let query = parse_options(ctx, args, first + 1 + count, count, operation, form)?;
-    // Look up the keys again: deleting an expired key in the loop above may have moved others.
-    let positions = keys.map(|key| ctx.find_in(ctx.db, key)).collect();
     Ok((query, positions))
 }
 
@@ -213,41 +209,46 @@ fn intersection<'k>(query: &Query, inputs: &[Input<'k>]) -> impl Iterator<Item =
     })
 }
 
-fn union(query: &Query, inputs: &[Input<'_>], seed: u64) -> IndexMap<Box<[u8]>, f64, FixedState> {
-    let mut sums: IndexMap<Box<[u8]>, f64, FixedState> = IndexMap::with_hasher(FixedState::with_seed(seed));
-    let mut digits = Digits::default();
+fn union<'k>(query: &Query, inputs: &[Input<'k>], seed: u64) -> IndexMap<Item<'k>, f64, FixedState> {
+    let mut sums = IndexMap::with_hasher(FixedState::with_seed(seed));
     for (input, weight) in weighted(query, inputs) {
         for (member, score) in input.iter() {
             let score = zero_if_nan(query.aggregate.weigh(score, weight));
-            let member = member.as_bytes(&mut digits);
-            match sums.get_mut(member) {
-                Some(sum) => *sum = query.aggregate.apply(*sum, score),
-                None => drop(sums.insert(member.into(), score)),
-            }
+            let entry = sums.entry(member.canonical());
+            entry.and_modify(|sum| *sum = query.aggregate.apply(*sum, score)).or_insert(score);
         }
     }
     sums
 }
 
-fn difference<'k>(inputs: &[Input<'k>]) -> impl Iterator<Item = (Item<'k>, f64)> {
-    let others = inputs[1..].to_vec();
-    inputs[0].iter().filter(move |(member, _)| others.iter().all(|input| input.score(*member).is_none()))
+/// The members of the first input that are in none of the others.
+pub(super) fn difference<'k>(
+    inputs: &[Input<'k>],
+    seed: u64,
+) -> impl Iterator<Item = (Item<'k>, f64)> + use<'k> {
+    // Each member is looked up in each other input, so many small ones are merged first.
+    let (small, mut large): (Vec<Input<'k>>, Vec<Input<'k>>) =
+        inputs[1..].iter().partition(|input| input.len() < inputs[0].len() / 4);
+    let mut merged = IndexSet::with_hasher(FixedState::with_seed(seed));
+    merged.extend(small.iter().flat_map(|input| input.iter()).map(|(member, _)| member.canonical()));
+    // The largest input is the most likely to have a member, which ends the search.
+    large.sort_by_key(|input| Reverse(input.len()));
+    inputs[0].iter().filter(move |(member, _)| {
+        !merged.contains(&member.canonical()) && large.iter().all(|input| input.score(*member).is_none())
+    })
 }
 
 /// Computes the result in the large encoding, because the compact one turns -0 into 0.
 fn compute(query: &Query, inputs: &[Input<'_>], keyspace: &Keyspace) -> Zset {
     let (compact, seed) = (&keyspace.compact, keyspace.hash_seed);
     let (mut zset, mut digits) = (Zset::new_large(seed), Digits::default());
-    let mut add = |(member, score): (Item<'_>, f64)| {
+    let add = |(member, score): (Item<'_>, f64)| {
         zset.set(member.as_bytes(&mut digits), score, compact, seed);
     };
     match query.operation {
         Intersection => intersection(query, inputs).for_each(add),
-        Difference => difference(inputs).for_each(add),
-        Union => {
-            let sums = union(query, inputs, seed);
-            sums.iter().for_each(|(member, score)| add((Item::new(member), *score)));
-        }
+        Difference => difference(inputs, seed).for_each(add),
+        Union => union(query, inputs, seed).into_iter().for_each(add),
     }
     zset
 }

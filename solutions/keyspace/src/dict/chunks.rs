@@ -1,6 +1,7 @@
 use std::ops::{Index, IndexMut};
 
 use super::copy_on_write::SharedChunks;
+use crate::sampling::{TABLE_PARTS, estimate_sum};
 
 /// Elements per chunk. With a database's 64-byte slots, a chunk is 64 KiB: large enough that the list of
 /// chunks stays in the CPU cache, and small enough to fill quickly.
@@ -47,9 +48,12 @@ impl<T> Chunks<T> {
 
     /// The approximate size in bytes, excluding heap memory that the elements own.
     pub(crate) fn memory(&self) -> usize {
-        let own: usize = self.chunks.iter().map(Vec::capacity).sum();
-        let shared: usize = self.shared.values().map(|chunk| chunk.capacity()).sum();
-        self.chunks.len() * size_of::<Vec<T>>() + (own + shared) * size_of::<T>()
+        // A shared chunk has left an empty vector behind.
+        let capacity = |(number, chunk): (usize, &Vec<T>)| {
+            chunk.capacity() + self.shared.get(&number).map_or(0, |shared| shared.capacity())
+        };
+        let elements = estimate_sum(self.chunks.iter().enumerate().map(capacity), TABLE_PARTS);
+        self.chunks.len() * size_of::<Vec<T>>() + elements * size_of::<T>()
     }
 }
 

@@ -1,5 +1,7 @@
 use hashbrown::HashTable;
 
+use crate::sampling::{TABLE_PARTS, estimate_sum};
+
 /// A segment is added when the average number of positions per segment exceeds this limit. The fullest
 /// segments hold about twice the average, which fills 13/16 of their 1024 buckets.
 const PER_SEGMENT: usize = 416;
@@ -146,6 +148,8 @@ impl Index {
 
     /// The approximate size in bytes.
     pub(super) fn memory(&self) -> usize {
-        self.segments.iter().map(|segment| size_of::<HashTable<u32>>() + segment.allocation_size()).sum()
+        let sizes =
+            self.segments.iter().map(|segment| size_of::<HashTable<u32>>() + segment.allocation_size());
+        estimate_sum(sizes, TABLE_PARTS)
     }
 }

@@ -9,7 +9,7 @@ use crate::value::Digits;
 ///
 /// Use [`Item::new`] to choose the variant. Text that is a canonical integer must not be passed as
 /// [`Item::Bytes`].
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Item<'a> {
     /// An integer, which stands for its canonical decimal form.
     Int(i64),
@@ -24,6 +24,14 @@ impl<'a> Item<'a> {
         match parse_i64(text) {
             Some(number) => Item::Int(number),
             None => Item::Bytes(text),
+        }
+    }
+
+    /// The variant that [`Item::new`] chooses. A table yields integers as bytes, which would compare unequal.
+    pub(crate) fn canonical(self) -> Item<'a> {
+        match self {
+            Item::Int(_) => self,
+            Item::Bytes(text) => Item::new(text),
         }
     }
 

@@ -215,12 +215,12 @@ impl Packed {
         let len = self.len();
         let mut bytes = std::mem::take(&mut self.bytes).into_vec();
         let (mut at, mut write_at, mut seen, mut removed) = (HEADER, HEADER, 0, 0);
-        while at < bytes.len() {
+        while at < bytes.len() && removed < limit {
             let (found, size) = read(&bytes, at);
             let end = at + size + tail_width(size);
             let equal = found == item;
             seen += usize::from(equal);
-            if equal && seen > skip && removed < limit {
+            if equal && seen > skip {
                 removed += 1;
             } else {
                 bytes.copy_within(at..end, write_at);
@@ -229,7 +229,7 @@ impl Packed {
             at = end;
         }
         if removed < len {
-            bytes.truncate(write_at);
+            bytes.drain(write_at..at);
             self.bytes = bytes.into_boxed_slice();
             self.set_len(len - removed);
         }

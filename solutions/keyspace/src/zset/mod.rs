@@ -51,11 +51,11 @@ fn unpack(item: Item<'_>) -> f64 {
 }
 
 impl Zset {
-    /// The approximate heap size in bytes.
-    pub(crate) fn memory(&self) -> usize {
+    /// The approximate heap size in bytes, from this many elements.
+    pub(crate) fn memory(&self, samples: usize) -> usize {
         match self {
             Zset::Small(packed) => packed.size(),
-            Zset::Large(tree) => tree.memory(),
+            Zset::Large(tree) => tree.memory(samples),
         }
     }
 

@@ -5,6 +5,7 @@ use core_types::Rng;
 use crate::dict::{Chunks, Dict, Slot};
 use crate::element_writer::Element;
 use crate::packed::Item;
+use crate::sampling::estimate_sum;
 
 /// The large encoding of a sorted set, with lookup by member, by score and by rank.
 ///
@@ -83,7 +84,7 @@ impl Tree {
     }
 
     /// The length of each of the members, in bytes.
-    pub(crate) fn sizes(&self) -> impl Iterator<Item = usize> {
+    pub(crate) fn sizes(&self) -> impl ExactSizeIterator<Item = usize> {
         self.nodes.iter().map(|node| node.member.len())
     }
 
@@ -91,9 +92,9 @@ impl Tree {
         self.nodes.len()
     }
 
-    /// The approximate size in bytes.
-    pub(super) fn memory(&self) -> usize {
-        self.nodes.memory() + self.sizes().sum::<usize>()
+    /// The approximate size in bytes, from this many elements.
+    pub(super) fn memory(&self, samples: usize) -> usize {
+        self.nodes.memory() + estimate_sum(self.sizes(), samples)
     }
 
     pub(super) fn score(&self, member: &[u8]) -> Option<f64> {
@@ -125,13 +126,13 @@ impl Tree {
 
     /// Removes a member. Returns its score.
     pub(super) fn remove(&mut self, member: &[u8]) -> Option<f64> {
-        let index = self.nodes.find(member)?;
-        Some(self.remove_at(index as u32))
+        let index = self.nodes.find(member)? as u32;
+        self.root = self.detach(self.root, self.search_key(index));
+        Some(self.remove_detached(index))
     }
 
-    /// Removes the node at a table position. Returns its score.
-    fn remove_at(&mut self, index: u32) -> f64 {
-        self.root = self.detach(self.root, self.search_key(index));
+    /// Removes a node that is no longer in the tree from the table. Returns its score.
+    fn remove_detached(&mut self, index: u32) -> f64 {
         let last = self.nodes.len() as u32 - 1;
         if index != last {
             self.relink(last, index);
@@ -228,10 +229,50 @@ impl Tree {
 
     /// Removes `count` members, starting at rank `start`.
     pub(super) fn remove_range(&mut self, start: usize, count: usize) {
-        for _ in 0..count {
-            let index = self.walk(start, false).path.last().copied();
-            self.remove_at(index.expect("a rank that is there"));
+        let (before, rest) = self.split_at_rank(self.root, start as u32);
+        let (range, after) = self.split_at_rank(rest, count as u32);
+        self.root = self.merge(before, after);
+
+        let mut removed = Vec::with_capacity(count);
+        self.collect_subtree(range, &mut removed);
+        // Remove the highest position first, so that the node that fills a gap is still in the tree.
+        removed.sort_unstable();
+        for index in removed.into_iter().rev() {
+            self.remove_detached(index);
         }
+    }
+
+    fn collect_subtree(&self, top: u32, positions: &mut Vec<u32>) {
+        if top != NONE {
+            positions.push(top);
+            self.collect_subtree(self.node(top).left, positions);
+            self.collect_subtree(self.node(top).right, positions);
+        }
+    }
+
+    /// Splits a subtree into its first `count` nodes and the rest.
+    fn split_at_rank(&mut self, top: u32, count: u32) -> (u32, u32) {
+        if count == 0 {
+            return (NONE, top);
+        }
+        if count == self.size(top) {
+            return (top, NONE);
+        }
+        let Node { left, right, .. } = *self.node(top);
+        let halves = match count.checked_sub(self.size(left) + 1) {
+            None => {
+                let (first, rest) = self.split_at_rank(left, count);
+                self.node_mut(top).left = rest;
+                (first, top)
+            }
+            Some(count) => {
+                let (first, rest) = self.split_at_rank(right, count);
+                self.node_mut(top).right = first;
+                (top, rest)
+            }
+        };
+        self.resize(top);
+        halves
     }
 
     #[inline]
@@ -408,7 +449,17 @@ mod tests {
                 let member = format!("m{}", rng.below(60)).into_bytes();
                 match rng.below(3) {
                     0 => drop(tree.remove(&member)),
-                    1 if tree.len() > 3 => tree.remove_range(rng.below(tree.len() as u64 - 2) as usize, 2),
+                    1 if tree.len() > 5 => {
+                        let (start, count) =
+                            (rng.below(tree.len() as u64 - 3) as usize, rng.below(5) as usize);
+                        let members = |tree: &Tree| {
+                            tree.walk(0, false).map(|(member, _)| member.to_vec()).collect::<Vec<_>>()
+                        };
+                        let mut expected = members(&tree);
+                        expected.drain(start..start + count);
+                        tree.remove_range(start, count);
+                        assert_eq!(members(&tree), expected);
+                    }
                     _ => drop(tree.set(&member, rng.below(8) as f64)),
                 }
                 let mut seen = Vec::new();

@@ -52,6 +52,21 @@ fn memory_usage_grows_with_the_value() {
 }
 
 #[test]
+fn memory_usage_measures_only_its_samples() {
+    // Each value has 200 elements, and only the last one is large.
+    for add in ["HSET k {} v", "SADD k {}", "ZADD k 1 {}"] {
+        let mut shell = Shell::new();
+        for member in (0..199).map(|number| format!("{number:x>70}")).chain(["x".repeat(1_000_000)]) {
+            shell.run(&add.replace("{}", &member));
+        }
+        let mut usage = |options| shell.run(&format!("MEMORY USAGE k{options}")).parse::<usize>().unwrap();
+        assert!((14_000..40_000).contains(&usage("")), "{add}");
+        assert_eq!(usage(""), usage(" SAMPLES 199"), "{add}");
+        assert!(usage(" SAMPLES 0") > 1_014_000, "{add}");
+    }
+}
+
+#[test]
 fn a_large_list_keeps_its_element_order() {
     let mut shell = Shell::new();
     for number in 0..5000 {
