@@ -2,21 +2,18 @@
 
 use std::collections::VecDeque;
 
-use bytes::{Bytes, BytesMut};
+use bytes::BytesMut;
 use core_types::{Frame, Protocol};
 use node::layers::sharding::proxy::MISFIT;
 use node::layers::sharding::{Join, Part, join};
 use node::layers::wire::CommandDecoder;
 
-use crate::buffer::consume;
 use crate::frames::{read, write};
-use crate::server::Server;
+use crate::output::Output;
 
-/// The proxy stops reading from a client that has this many commands in flight.
+/// The proxy stops reading from a client while its commands in flight reach this number or this size.
 const MAX_IN_FLIGHT: usize = 4096;
-
-/// The proxy stops reading from a client that has this many bytes of unread replies.
-const MAX_UNREAD: usize = 1024 * 1024;
+const MAX_IN_FLIGHT_BYTES: usize = 4 * 1024 * 1024;
 
 #[derive(Default)]
 pub(crate) struct Client {
@@ -30,34 +27,37 @@ pub(crate) struct Client {
     pub(crate) decoder: CommandDecoder,
     /// The received bytes of an incomplete command.
     pub(crate) input: BytesMut,
-    pub(crate) out: BytesMut,
+    pub(crate) out: Output,
     /// An offset in `out` at which a reply ends: the output can be cut there without breaking the protocol.
     reply_boundary: usize,
-    /// Bytes of replies that wait for an earlier reply, or for their other parts.
+    /// Bytes of replies that are unfinished, or wait for an earlier reply or for their other parts.
     held: usize,
-    /// The last server to which this client sent a command while that server's queue was full.
-    pub(crate) full_server: Option<usize>,
+    /// The total size of the commands in `waiting`.
+    in_flight_bytes: usize,
     /// True while the client is in `Proxy::writers`.
     pub(crate) queued: bool,
     /// True if the client has sent the pool's password, or none is needed.
     pub(crate) authenticated: bool,
     /// No more commands are accepted. The connection closes after the last reply.
     pub(crate) draining: bool,
+    /// The connection closes even if the client does not read its output.
+    hung_up: bool,
     /// The driver has been asked to close the connection.
     pub(crate) closing: bool,
     /// The driver has been told to stop reading from this client.
     pub(crate) paused: bool,
-    /// The commands whose replies are not in `out` yet, oldest first, and the sequence number of the first.
-    waiting: VecDeque<PendingReply>,
+    /// The commands whose replies are not in `out` yet, oldest first, each with its size in bytes.
+    waiting: VecDeque<(usize, PendingReply)>,
+    /// The sequence number of the first command in `waiting`.
     first: u64,
 }
 
 /// The state of a pending reply.
 enum PendingReply {
-    /// Waiting for a single server.
-    Expected,
+    /// Waiting for a single server, with the bytes that it has sent so far.
+    Expected(Output),
     /// Complete, but waiting for an earlier reply.
-    Complete(Bytes),
+    Complete(Output),
     /// Waiting for several servers.
     Parts(Box<SplitCommand>),
 }
@@ -67,9 +67,19 @@ struct SplitCommand {
     join: Join,
     protocol: Protocol,
     parts: Vec<Part>,
-    replies: Vec<Option<Frame>>,
-    /// The total size of `replies` in bytes, as received.
-    bytes: usize,
+    /// The bytes received so far for each part.
+    replies: Vec<Output>,
+    /// The number of parts whose reply is unfinished.
+    missing: usize,
+}
+
+impl SplitCommand {
+    /// Consumes the replies to the parts, and returns the reply to the whole command.
+    fn join_replies(&mut self) -> Output {
+        let replies = self.replies.drain(..).zip(&self.parts);
+        let replies = replies.map(|(reply, part)| checked(read(reply), self.join, part)).collect();
+        write(join(self.join, &self.parts, replies), self.protocol)
+    }
 }
 
 impl Client {
@@ -78,10 +88,8 @@ impl Client {
     }
 
     /// True if the proxy may read more commands from this client.
-    pub(crate) fn has_capacity(&self, servers: &[Server]) -> bool {
-        self.waiting.len() < MAX_IN_FLIGHT
-            && self.unread() < MAX_UNREAD
-            && self.full_server.is_none_or(|index| servers[index].has_capacity())
+    pub(crate) fn has_capacity(&self) -> bool {
+        self.waiting.len() < MAX_IN_FLIGHT && self.in_flight_bytes < MAX_IN_FLIGHT_BYTES
     }
 
     /// Bytes of replies that the proxy stores for this client.
@@ -91,93 +99,105 @@ impl Client {
 
     /// Removes the first `count` bytes of the output, which have been written.
     pub(crate) fn sent(&mut self, count: usize) {
-        consume(&mut self.out, count);
+        self.out.advance(count);
         self.reply_boundary = self.reply_boundary.checked_sub(count).unwrap_or(self.out.len());
     }
 
-    /// True if no reply is pending.
-    pub(crate) fn is_idle(&self) -> bool {
-        self.waiting.is_empty()
+    /// True if the connection has nothing more to do.
+    pub(crate) fn is_finished(&self) -> bool {
+        self.hung_up || (self.draining && self.waiting.is_empty() && self.out.is_empty())
     }
 
-    /// Registers a command for one server. Returns its sequence number.
-    pub(crate) fn expect(&mut self) -> u64 {
-        self.push(PendingReply::Expected)
+    /// Registers a command of `size` bytes for one server. Returns its sequence number.
+    pub(crate) fn expect(&mut self, size: usize) -> u64 {
+        self.push(size, PendingReply::Expected(Output::default()))
     }
 
-    /// Registers a command that was split across several servers. Returns its sequence number.
-    pub(crate) fn expect_parts(&mut self, join: Join, parts: Vec<Part>) -> u64 {
-        let replies = vec![None; parts.len()];
-        self.push(PendingReply::Parts(Box::new(SplitCommand {
-            join,
-            protocol: self.protocol,
-            parts,
-            replies,
-            bytes: 0,
-        })))
+    /// Registers a command of `size` bytes that was split across several servers. Returns its sequence
+    /// number.
+    pub(crate) fn expect_parts(&mut self, size: usize, join: Join, parts: Vec<Part>) -> u64 {
+        let replies = parts.iter().map(|_| Output::default()).collect();
+        let split = SplitCommand { join, protocol: self.protocol, missing: parts.len(), parts, replies };
+        self.push(size, PendingReply::Parts(Box::new(split)))
     }
 
     /// Queues a reply that the proxy has produced itself.
     pub(crate) fn reply(&mut self, reply: &[u8]) {
-        if self.waiting.is_empty() {
-            self.first += 1;
-            self.out.extend_from_slice(reply);
-        } else {
-            self.held += reply.len();
-            self.push(PendingReply::Complete(Bytes::copy_from_slice(reply)));
-        }
+        let number = self.expect(0);
+        self.on_reply(number, 0, reply, true);
     }
 
     /// Drops all replies except those that are partly written, and ends the connection with `last_reply`.
     pub(crate) fn hang_up(&mut self, last_reply: &[u8]) {
         self.draining = true;
+        self.hung_up = true;
         self.first += self.waiting.len() as u64;
         self.waiting.clear();
         self.held = 0;
-        self.out = BytesMut::from(&self.out[..self.reply_boundary]);
-        self.out.extend_from_slice(last_reply);
+        self.in_flight_bytes = 0;
+        self.out.truncate(self.reply_boundary);
+        self.out.extend(last_reply);
     }
 
-    fn push(&mut self, pending: PendingReply) -> u64 {
-        self.waiting.push_back(pending);
+    fn push(&mut self, size: usize, pending: PendingReply) -> u64 {
+        self.in_flight_bytes += size;
+        self.waiting.push_back((size, pending));
         self.first + (self.waiting.len() - 1) as u64
     }
 
-    /// Stores a server's reply to `part` of command `number`. Moves complete replies to the output, in order.
-    pub(crate) fn on_reply(&mut self, number: u64, part: usize, reply: &[u8]) {
+    /// Drops what has arrived of the reply to `part` of command `number`, because its server has failed.
+    pub(crate) fn discard_unfinished(&mut self, number: u64, part: usize) {
         let Some(index) = number.checked_sub(self.first) else { return };
-        let Some(pending) = self.waiting.get_mut(index as usize) else { return };
+        let received = match self.waiting.get_mut(index as usize) {
+            Some((_, PendingReply::Expected(received))) => received,
+            Some((_, PendingReply::Parts(split))) => &mut split.replies[part],
+            Some((_, PendingReply::Complete(_))) | None => return,
+        };
+        self.held -= std::mem::take(received).len();
+    }
+
+    /// Stores the next bytes of the reply to `part` of command `number`, which end it if `is_last` is set.
+    /// Moves complete replies to the output, in order.
+    pub(crate) fn on_reply(&mut self, number: u64, part: usize, bytes: &[u8], is_last: bool) {
+        let Some(index) = number.checked_sub(self.first) else { return };
+        let Some((_, pending)) = self.waiting.get_mut(index as usize) else { return };
         match pending {
-            PendingReply::Expected if index == 0 => {
-                // The common case: copy the reply straight to the output.
-                self.out.extend_from_slice(reply);
-                self.waiting.pop_front();
-                self.first += 1;
+            // The common case: copy the reply straight to the output.
+            PendingReply::Expected(received) if index == 0 && is_last && received.is_empty() => {
+                self.out.extend(bytes);
+                self.finish_first();
             }
-            PendingReply::Expected => {
-                self.held += reply.len();
-                *pending = PendingReply::Complete(Bytes::copy_from_slice(reply));
+            PendingReply::Expected(received) => {
+                self.held += bytes.len();
+                received.extend(bytes);
+                if is_last {
+                    *pending = PendingReply::Complete(std::mem::take(received));
+                }
             }
             PendingReply::Complete(_) => return,
             PendingReply::Parts(split) => {
-                split.replies[part] = Some(checked(read(reply), split.join, &split.parts[part]));
-                split.bytes += reply.len();
-                self.held += reply.len();
-                if split.replies.iter().any(Option::is_none) {
-                    return;
+                self.held += bytes.len();
+                split.replies[part].extend(bytes);
+                split.missing -= usize::from(is_last);
+                if split.missing == 0 {
+                    self.held -= split.replies.iter().map(Output::len).sum::<usize>();
+                    let joined = split.join_replies();
+                    self.held += joined.len();
+                    *pending = PendingReply::Complete(joined);
                 }
-                let replies = split.replies.iter_mut().filter_map(Option::take).collect();
-                let joined = write(&join(split.join, &split.parts, replies), split.protocol);
-                self.held = self.held - split.bytes + joined.len();
-                *pending = PendingReply::Complete(joined);
             }
         }
-        while let Some(PendingReply::Complete(reply)) = self.waiting.front() {
+        while let Some((_, PendingReply::Complete(reply))) = self.waiting.front_mut() {
             self.held -= reply.len();
-            self.out.extend_from_slice(reply);
-            self.waiting.pop_front();
-            self.first += 1;
+            self.out.append(std::mem::take(reply));
+            self.finish_first();
         }
+    }
+
+    /// Removes the oldest command, whose reply is now in the output.
+    fn finish_first(&mut self) {
+        self.in_flight_bytes -= self.waiting.pop_front().map_or(0, |(size, _)| size);
+        self.first += 1;
     }
 }
 
@@ -208,7 +228,11 @@ mod tests {
             (Join::Sum, ":2", [":-1", ":9223372036854775807", "+OK"]),
             (Join::Status, "+OK", ["+QUEUED", ":1", "$-1"]),
         ] {
-            let frame = |text| read(format!("{text}\r\n").as_bytes());
+            let frame = |text| {
+                let mut reply = Output::default();
+                reply.extend(format!("{text}\r\n").as_bytes());
+                read(reply)
+            };
             for text in [fitting, "-LOADING wait"] {
                 assert_eq!(checked(frame(text), how, &part), frame(text));
             }

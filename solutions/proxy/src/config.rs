@@ -47,7 +47,7 @@ pub struct Pool {
     pub client_query_buffer_limit: usize,
     /// How many bytes of unread replies are stored for one client.
     pub client_output_buffer_limit: usize,
-    /// The password for the servers. Clients must send it too.
+    /// The password that clients must send. The proxy sends it to the servers, which may also have none.
     pub redis_auth: Option<String>,
     /// The database to select on the servers.
     pub redis_db: u32,

@@ -1,8 +1,8 @@
 //! The client side of the proxy: reading commands and returning replies.
 
-use bytes::BytesMut;
+use bytes::{Bytes, BytesMut};
 use core_types::{Args, LogLevel, Millis};
-use node::layers::sharding::{Refusal, Route, route};
+use node::layers::sharding::{Part, Refusal, Route, route};
 use node::layers::wire::Limits;
 
 use crate::config::Spread;
@@ -16,7 +16,7 @@ const HTTP_LOG_INTERVAL: Millis = Millis(60_000);
 
 impl Proxy {
     /// Handles the complete commands at the start of `bytes`. Returns the number of bytes consumed.
-    pub(crate) fn commands(&mut self, link: LinkId, bytes: &[u8]) -> usize {
+    pub(crate) fn commands(&mut self, link: LinkId, bytes: &Bytes) -> usize {
         let mut used = 0;
         let Some(client) = self.links.client_mut(link) else { return used };
         let mut decoder = std::mem::take(&mut client.decoder);
@@ -31,7 +31,8 @@ impl Proxy {
                 Ok(Some(length)) => {
                     let args = decoder.args(rest);
                     if !args.is_empty() {
-                        self.command(link, args, &rest[..length]);
+                        self.command(link, args, bytes.slice(used..used + length));
+                        self.enforce_output_limit(link);
                     }
                     used += length;
                 }
@@ -49,7 +50,7 @@ impl Proxy {
     }
 
     /// Handles one command. `raw` holds its bytes as received.
-    pub(crate) fn command(&mut self, link: LinkId, args: Args<'_>, raw: &[u8]) {
+    pub(crate) fn command(&mut self, link: LinkId, args: Args<'_>, raw: Bytes) {
         let clients = self.links.clients();
         let Some(Link::Client(client)) = self.links.get_mut(link) else { return };
         let pool = &mut self.pools[client.pool];
@@ -92,30 +93,19 @@ impl Proxy {
         match route {
             Route::Forward(index) => {
                 let server = pool.server(index, protocol);
-                let number = client.expect();
+                let number = client.expect(raw.len());
                 let requester = Requester::Client { client: link, number, part: 0 };
-                if raw.first() == Some(&b'*') {
-                    self.forward(server, requester, raw);
-                } else {
-                    // Forward an inline command as an array.
-                    let mut bytes = BytesMut::new();
-                    core_types::write_command(&mut bytes, args.iter());
-                    self.forward(server, requester, &bytes);
-                }
+                // An inline command is forwarded as an array.
+                self.forward(server, requester, if raw.starts_with(b"*") { raw } else { encode(args) });
             }
             Route::Split { join, parts } => {
-                let requests: Vec<(usize, BytesMut)> = parts
-                    .iter()
-                    .map(|part| {
-                        let mut bytes = BytesMut::new();
-                        core_types::write_command(&mut bytes, part.command.as_args().iter());
-                        (pool.server(part.server, protocol), bytes)
-                    })
-                    .collect();
-                let number = client.expect_parts(join, parts);
+                let request =
+                    |part: &Part| (pool.server(part.server, protocol), encode(part.command.as_args()));
+                let requests: Vec<(usize, Bytes)> = parts.iter().map(request).collect();
+                let number = client.expect_parts(raw.len(), join, parts);
                 for (part, (server, bytes)) in requests.into_iter().enumerate() {
                     let requester = Requester::Client { client: link, number, part: part as u32 };
-                    self.forward(server, requester, &bytes);
+                    self.forward(server, requester, bytes);
                 }
             }
             // The proxy answers handshake commands itself, including some that the router refuses.
@@ -137,22 +127,22 @@ impl Proxy {
         }
     }
 
-    /// Delivers a reply, or one part of it, to a client.
-    pub(crate) fn deliver(&mut self, link: LinkId, number: u64, part: u32, reply: &[u8]) {
+    /// Delivers the next bytes of the reply to a command, or to one part of it.
+    pub(crate) fn deliver(&mut self, link: LinkId, number: u64, part: u32, bytes: &[u8], is_last: bool) {
         let Some(client) = self.links.client_mut(link) else { return };
-        if client.unread() + reply.len() > self.pools[client.pool].config.client_output_buffer_limit {
-            return self.close_over_output_limit(link);
-        }
-        client.on_reply(number, part as usize, reply);
+        client.on_reply(number, part as usize, bytes, is_last);
+        self.enforce_output_limit(link);
         self.update_client(link);
     }
 
-    /// Closes a client whose unread replies exceed the output buffer limit.
-    pub(crate) fn close_over_output_limit(&mut self, link: LinkId) {
-        // If no reply is pending, the client has already been closed.
-        let Some(client) = self.links.client_mut(link).filter(|client| !client.is_idle()) else { return };
+    /// Closes a client if its unread replies exceed the output buffer limit.
+    fn enforce_output_limit(&mut self, link: LinkId) {
+        let Some(client) = self.links.client_mut(link) else { return };
         let pool = &self.pools[client.pool].config;
         let limit = pool.client_output_buffer_limit;
+        if client.unread() <= limit || client.closing {
+            return;
+        }
         let reason = format!("unread replies exceed client_output_buffer_limit ({limit} bytes)");
         client.hang_up(format!("-ERR {reason}\r\n").as_bytes());
         let text = format!("pool {}: closing client {}: {reason}", pool.name, client.id);
@@ -184,21 +174,19 @@ impl Proxy {
             client.queued = true;
             self.writers.push_back(link);
         }
-        if client.draining && client.is_idle() && !client.closing {
+        if client.is_finished() && !client.closing {
             client.closing = true;
             self.outbox.push_back(Effect::Close { link });
         }
-        if client.paused && client.has_capacity(&self.servers) {
+        if client.paused && client.has_capacity() {
             client.paused = false;
-            client.full_server = None;
-            self.paused.remove(&link);
             self.resumed.push_back(link);
         }
     }
+}
 
-    pub(crate) fn update_if_paused(&mut self, link: LinkId) {
-        if self.links.client_mut(link).is_some_and(|client| client.paused) {
-            self.update_client(link);
-        }
-    }
+fn encode(command: Args<'_>) -> Bytes {
+    let mut bytes = BytesMut::new();
+    core_types::write_command(&mut bytes, command.iter());
+    bytes.freeze()
 }

@@ -43,3 +43,10 @@ pub(crate) fn is_unavailable(reply: &[u8]) -> bool {
     const ERRORS: [&[u8]; 4] = [b"-OOM ", b"-LOADING ", b"-BUSY ", b"-ERR max number of clients"];
     reply.starts_with(b"-") && ERRORS.iter().any(|error| reply.starts_with(error))
 }
+
+/// True for the reply to `AUTH` from a server that has no password, in the words of Redis 6 and later, and of
+/// older versions.
+pub(crate) fn has_no_password(reply: &[u8]) -> bool {
+    reply.starts_with(b"-ERR AUTH <password> called without any password")
+        || reply.starts_with(b"-ERR Client sent AUTH, but no password is set")
+}

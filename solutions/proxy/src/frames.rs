@@ -1,24 +1,40 @@
 //! Decoding and encoding of replies, needed only to join the parts of a split command.
 
-use bytes::{Bytes, BytesMut};
+use bytes::BytesMut;
 use core_types::{Frame, Protocol, Reply};
 use node::layers::wire::{Encoder, FrameDecoder};
 
+use crate::output::Output;
+
 /// Decodes a complete reply, as found by the [`Scanner`](crate::reply::Scanner).
-pub(crate) fn read(reply: &[u8]) -> Frame {
-    let mut bytes = BytesMut::from(reply);
-    match FrameDecoder::new().decode(&mut bytes) {
-        Ok(Some(frame)) => frame,
-        // The scanner checks only lengths, so a reply can still contain an invalid number.
-        Ok(None) | Err(_) => Frame::Error("ERR the server sent no reply".to_owned()),
+pub(crate) fn read(reply: Output) -> Frame {
+    let (mut decoder, mut bytes) = (FrameDecoder::new(), BytesMut::new());
+    for chunk in reply.into_chunks() {
+        bytes.extend_from_slice(&chunk);
+        match decoder.decode(&mut bytes) {
+            Ok(Some(frame)) => return frame,
+            Ok(None) => {}
+            Err(_) => break,
+        }
     }
+    // The scanner checks only lengths, so a reply can still contain an invalid number.
+    Frame::Error("ERR the server sent no reply".to_owned())
 }
 
-/// Encodes a reply.
-pub(crate) fn write(frame: &Frame, protocol: Protocol) -> Bytes {
-    let mut out = BytesMut::new();
-    append(frame, &mut Encoder::new(&mut out, protocol));
-    out.freeze()
+/// Encodes a reply. Each element of an array is freed once it is encoded, so a long reply is not held twice.
+pub(crate) fn write(frame: Frame, protocol: Protocol) -> Output {
+    let mut out = Output::default();
+    let elements = match frame {
+        Frame::Array(elements) => {
+            out.write(|bytes| Encoder::new(bytes, protocol).array(elements.len()));
+            elements
+        }
+        other => vec![other],
+    };
+    for element in elements {
+        out.write(|bytes| append(&element, &mut Encoder::new(bytes, protocol)));
+    }
+    out
 }
 
 fn append(frame: &Frame, out: &mut Encoder<'_>) {

@@ -26,9 +26,12 @@
 //! | clients of one pool | none | `client_connections` |
 //! | clients of all pools | [`MAX_CLIENTS`], or what the open file limit allows | |
 //!
-//! The proxy stops reading from a client long before its output limit. That is not enough, because the server
-//! links are shared: replies to commands that were already sent must be read, or every other client would
-//! wait behind them.
+//! The output limit counts every byte of a reply as it arrives, so it also holds for an unfinished reply and
+//! for the parts of a split command.
+//!
+//! Unread replies never stop the proxy from reading, because a client may write a whole pipeline before it
+//! reads. The proxy waits only for servers: it pauses a client that has many commands in flight. Otherwise a
+//! long pipeline would queue up on the shared links, and healthy servers would exceed the pool's `timeout`.
 //!
 //! # What it does not do
 //!
@@ -38,7 +41,6 @@
 //! If a server fails, its in-flight commands get an error, and may or may not have run. They are never
 //! retried.
 
-mod buffer;
 mod client;
 pub mod config;
 mod downstream;
@@ -46,6 +48,7 @@ mod failure;
 mod frames;
 mod links;
 mod local_commands;
+mod output;
 mod proxy;
 mod rate_limit;
 pub mod reply;

@@ -6,6 +6,7 @@ use node::REDIS_VERSION;
 use node::layers::wire::{Encoder, parse_hello};
 
 use crate::client::Client;
+use crate::config::Server;
 use crate::proxy::Pool;
 
 /// True for the commands that are allowed before authentication.
@@ -158,16 +159,21 @@ fn client_command(args: &Args<'_>, client: &mut Client, reply: &mut Encoder<'_>)
     }
 }
 
-/// `INFO` for the pool as a whole. It does not include the servers' own `INFO`.
+/// `INFO` for the pool as a whole, with a line for each server. It does not include the servers' own `INFO`.
 fn info(context: &Context<'_>) -> String {
     let Context { pool, clients, .. } = context;
     let servers = pool.config.servers.len();
     let in_service = (0..servers).filter(|&index| pool.keys.health(index).is_in()).count();
-    format!(
+    let mut text = format!(
         "# Server\r\nredis_version:{REDIS_VERSION}\r\nredis_mode:standalone\r\n\r\n\
          # Clients\r\nconnected_clients:{clients}\r\n\r\n\
          # Replication\r\nrole:master\r\n\r\n\
          # Proxy\r\npool:{}\r\nservers:{servers}\r\nservers_in_service:{in_service}\r\n",
         pool.config.name
-    )
+    );
+    for (index, Server { name, at, weight }) in pool.config.servers.iter().enumerate() {
+        let status = if pool.keys.health(index).is_in() { "in_service" } else { "ejected" };
+        text += &format!("server{index}:name={name},address={at},weight={weight},status={status}\r\n");
+    }
+    text
 }

@@ -1,12 +1,12 @@
 //! The proxy's state and its event handlers.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::VecDeque;
 
+use bytes::{Buf, BytesMut};
 use core_types::{Endpoint, LogLevel, Millis, Protocol, Rng};
 use node::layers::sharding::{self, Distribution};
 
 use crate::LinkId;
-use crate::buffer::consume;
 use crate::client::Client;
 use crate::config::{self, Config, Spread};
 use crate::failure::Failure;
@@ -51,8 +51,6 @@ pub struct Proxy {
     pub(crate) writers: VecDeque<LinkId>,
     /// Paused clients that may be read again.
     pub(crate) resumed: VecDeque<LinkId>,
-    /// Clients that the driver must not read from.
-    pub(crate) paused: BTreeSet<LinkId>,
     /// The limit on the clients of all pools together.
     max_clients: usize,
     /// For pools with random distribution.
@@ -124,7 +122,6 @@ impl Proxy {
             outbox: VecDeque::new(),
             writers: VecDeque::new(),
             resumed: VecDeque::new(),
-            paused: BTreeSet::new(),
             max_clients: MAX_CLIENTS,
             rng: Rng::new(now.0),
             clients_seen: 0,
@@ -169,12 +166,8 @@ impl Proxy {
     /// True if the driver may read from this connection. If not, it must wait for [`Proxy::poll_resumed`].
     pub fn accepts_input(&mut self, link: LinkId) -> bool {
         let Some(Link::Client(client)) = self.links.get_mut(link) else { return true };
-        let accepts = client.has_capacity(&self.servers);
-        if !accepts && !client.paused {
-            client.paused = true;
-            self.paused.insert(link);
-        }
-        accepts
+        client.paused = !client.has_capacity();
+        !client.paused
     }
 
     /// The next paused client that may be read again.
@@ -189,19 +182,24 @@ impl Proxy {
             None => {}
             Some(&mut Link::Server(index)) => self.replies(index, bytes),
             Some(Link::Client(client)) => {
-                // Usually whole commands arrive, and they can be parsed without copying.
                 let mut input = std::mem::take(&mut client.input);
-                if input.is_empty() {
-                    let used = self.commands(link, bytes);
-                    input.extend_from_slice(&bytes[used..]);
-                } else {
-                    input.extend_from_slice(bytes);
-                    let used = self.commands(link, &input);
-                    consume(&mut input, used);
-                }
-                self.store_input(link, input);
+                input.extend_from_slice(bytes);
+                // A large command stays in this buffer until it has been written to its server.
+                let mut input = input.freeze();
+                let used = self.commands(link, &input);
+                input.advance(used);
+                self.store_input(link, if input.is_empty() { BytesMut::new() } else { input.into() });
             }
         }
+    }
+
+    /// Reports that the peer will send nothing more. Returns true for a client, whose connection the driver
+    /// must keep until [`Effect::Close`], because it may still wait for its replies, as `nc` does.
+    pub fn end_of_input(&mut self, link: LinkId) -> bool {
+        let Some(client) = self.links.client_mut(link) else { return false };
+        client.draining = true;
+        self.store_input(link, BytesMut::new());
+        true
     }
 
     /// Reports that a requested connection is established.
@@ -234,7 +232,6 @@ impl Proxy {
         }
         if let Some(Link::Client(client)) = self.links.remove(link) {
             self.pools[client.pool].clients -= 1;
-            self.paused.remove(&link);
         }
     }
 
@@ -253,13 +250,13 @@ impl Proxy {
         Some(link)
     }
 
-    /// The output waiting to be written to a connection.
+    /// The next bytes to write to a connection. More may follow once they are [sent](Proxy::sent).
     pub fn pending(&self, link: LinkId) -> &[u8] {
         match self.links.get(link) {
-            Some(Link::Client(client)) => &client.out,
+            Some(Link::Client(client)) => client.out.front(),
             Some(Link::Server(index)) => {
                 let server = &self.servers[*index];
-                if server.link == Some(link) && server.connected { &server.out } else { &[] }
+                if server.link == Some(link) && server.connected { server.out.front() } else { &[] }
             }
             None => &[],
         }
@@ -271,16 +268,11 @@ impl Proxy {
         match self.links.get_mut(link) {
             Some(Link::Client(client)) => {
                 client.sent(bytes);
-                self.update_if_paused(link);
-            }
-            Some(Link::Server(index)) => {
-                let server = &mut self.servers[*index];
-                let was_full = !server.has_capacity();
-                consume(&mut server.out, bytes);
-                if was_full && server.has_capacity() {
-                    self.resume_clients();
+                if client.is_finished() {
+                    self.update_client(link);
                 }
             }
+            Some(Link::Server(index)) => self.servers[*index].out.advance(bytes),
             None => {}
         }
     }

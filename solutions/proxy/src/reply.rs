@@ -19,11 +19,13 @@ const MAX_ELEMENTS: u64 = u32::MAX as u64;
 /// Finds the end of one reply in input that arrives in pieces.
 #[derive(Clone, Debug, Default)]
 pub struct Scanner {
-    /// The number of bytes scanned so far.
+    /// Where the scan resumes. It skips the contents of a string, so it may be beyond the input.
     at: usize,
     /// The number of elements left to scan, once the reply has begun.
     missing: u64,
     begun: bool,
+    /// `at` is the end of a string's contents, where CRLF must follow.
+    in_string: bool,
 }
 
 impl Scanner {
@@ -39,6 +41,16 @@ impl Scanner {
             self.missing = 1;
         }
         while self.missing > 0 {
+            if self.in_string {
+                match buffer.get(self.at..self.at + 2) {
+                    None => return Ok(None),
+                    Some(b"\r\n") => self.at += 2,
+                    Some(_) => return Err(NoReply),
+                }
+                self.in_string = false;
+                self.missing -= 1;
+                continue;
+            }
             let Some(line) = self.line(buffer)? else { return Ok(None) };
             let after = self.at + line + 2;
             let text = &buffer[self.at + 1..self.at + line];
@@ -48,12 +60,9 @@ impl Scanner {
                     None => after,
                     Some(bytes) if bytes > MAX_BULK as u64 => return Err(NoReply),
                     Some(bytes) => {
-                        let end = after + bytes as usize;
-                        match buffer.get(end..end + 2) {
-                            None => return Ok(None),
-                            Some(b"\r\n") => end + 2,
-                            Some(_) => return Err(NoReply),
-                        }
+                        self.at = after + bytes as usize;
+                        self.in_string = true;
+                        continue;
                     }
                 },
                 b'*' | b'~' | b'>' => {
@@ -80,10 +89,12 @@ impl Scanner {
         Ok(Some(end))
     }
 
-    /// Returns the number of scanned bytes of an unfinished reply. The caller must drop them before the next
-    /// call of [`Scanner::end`].
-    pub(crate) fn discard_scanned(&mut self) -> usize {
-        std::mem::take(&mut self.at)
+    /// Returns how many of the `available` bytes of an unfinished reply have been scanned. The caller must
+    /// remove them before the next call of [`Scanner::end`].
+    pub(crate) fn take_scanned(&mut self, available: usize) -> usize {
+        let scanned = self.at.min(available);
+        self.at -= scanned;
+        scanned
     }
 
     fn add_missing(&mut self, more: u64) -> Result<(), NoReply> {

@@ -2,15 +2,12 @@
 
 use std::collections::VecDeque;
 
-use bytes::BytesMut;
 use core_types::{Millis, Protocol};
 
 use crate::LinkId;
 use crate::failure::Failure;
+use crate::output::Output;
 use crate::reply::Scanner;
-
-/// When a server has this many bytes of unsent commands, the clients that send to it are paused.
-const MAX_UNSENT: usize = 16 * 1024 * 1024;
 
 #[derive(Default)]
 pub(crate) struct Server {
@@ -22,13 +19,14 @@ pub(crate) struct Server {
     pub(crate) link: Option<LinkId>,
     /// True once the link is established. Until then, output is buffered.
     pub(crate) connected: bool,
-    pub(crate) out: BytesMut,
+    pub(crate) out: Output,
     /// True while the link is in `Proxy::writers`.
     pub(crate) queued: bool,
-    pub(crate) input: BytesMut,
+    /// The received bytes of an unfinished line.
+    pub(crate) input: Vec<u8>,
     pub(crate) scanner: Scanner,
-    /// The current reply is too large for its client, and is discarded as it arrives.
-    pub(crate) discarding: bool,
+    /// The type byte of the unfinished reply whose start has been passed on.
+    pub(crate) unfinished: Option<u8>,
     /// The in-flight requests, oldest first.
     pub(crate) tickets: VecDeque<Ticket>,
 }
@@ -54,18 +52,13 @@ impl Server {
         Server { pool, position, protocol, ..Server::default() }
     }
 
-    /// True if the output buffer is below its limit.
-    pub(crate) fn has_capacity(&self) -> bool {
-        self.out.len() < MAX_UNSENT
-    }
-
     /// Resets the link, and returns its in-flight requests.
     pub(crate) fn unlink(&mut self) -> VecDeque<Ticket> {
         self.link = None;
         self.connected = false;
-        self.out = BytesMut::new();
-        self.input = BytesMut::new();
-        self.discarding = false;
+        self.out = Output::default();
+        self.input = Vec::new();
+        self.unfinished = None;
         self.scanner = Scanner::default();
         std::mem::take(&mut self.tickets)
     }

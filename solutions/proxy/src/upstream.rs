@@ -1,10 +1,10 @@
 //! The server side of the proxy: forwarding commands, reading replies and handling failures.
 
+use bytes::Bytes;
 use core_types::{LogLevel, Protocol};
 
 use crate::Proxy;
-use crate::buffer::consume;
-use crate::failure::{Failure, is_unavailable};
+use crate::failure::{Failure, has_no_password, is_unavailable};
 use crate::links::Link;
 use crate::proxy::Effect;
 use crate::server::{Requester, Ticket};
@@ -18,7 +18,7 @@ impl Proxy {
         server.link = Some(link);
         self.outbox.push_back(Effect::Connect { link, to: pool.servers[server.position].at.clone() });
         let mut send_handshake = |args: &[&str], refused| {
-            core_types::write_command(&mut server.out, args.iter().map(|arg| arg.as_bytes()));
+            server.out.write(|out| core_types::write_command(out, args.iter().map(|arg| arg.as_bytes())));
             server.tickets.push_back(Ticket { requester: Requester::Handshake(refused), since: self.now });
         };
         if let Some(password) = &pool.redis_auth {
@@ -33,19 +33,13 @@ impl Proxy {
     }
 
     /// Queues `bytes` for a server, and connects if there is no link.
-    pub(crate) fn forward(&mut self, index: usize, requester: Requester, bytes: &[u8]) {
+    pub(crate) fn forward(&mut self, index: usize, requester: Requester, bytes: Bytes) {
         if self.servers[index].link.is_none() {
             self.connect(index);
         }
         let server = &mut self.servers[index];
-        server.out.extend_from_slice(bytes);
+        server.out.push(bytes);
         server.tickets.push_back(Ticket { requester, since: self.now });
-        if !server.has_capacity()
-            && let Requester::Client { client, .. } = requester
-            && let Some(client) = self.links.client_mut(client)
-        {
-            client.full_server = Some(index);
-        }
         if server.connected && !server.queued {
             server.queued = true;
             self.writers.extend(server.link);
@@ -59,7 +53,7 @@ impl Proxy {
             self.take_replies(index, bytes).map(|used| input.extend_from_slice(&bytes[used..]))
         } else {
             input.extend_from_slice(bytes);
-            self.take_replies(index, &input).map(|used| consume(&mut input, used))
+            self.take_replies(index, &input).map(|used| drop(input.drain(..used)))
         };
         match outcome {
             Ok(()) => self.servers[index].input = input,
@@ -67,64 +61,58 @@ impl Proxy {
         }
     }
 
-    /// Delivers the complete replies at the start of `bytes`. Returns how many bytes are no longer needed.
+    /// Passes on the replies in `bytes`, of which the first and the last may be partial. Returns the number
+    /// of bytes consumed.
     fn take_replies(&mut self, index: usize, bytes: &[u8]) -> Result<usize, Failure<'static>> {
         let mut used = 0;
         loop {
             let server = &mut self.servers[index];
             let rest = &bytes[used..];
-            let Some(end) = server.scanner.end(rest).map_err(|_| Failure::Malformed)? else {
-                return Ok(used + self.discard_oversized(index, rest)?);
-            };
-            let reply = &rest[..end];
-            used += end;
-            if std::mem::take(&mut server.discarding) {
-                server.tickets.pop_front();
-            } else if !reply.starts_with(b">") {
-                // A RESP3 push message answers no command, and is skipped.
-                self.take_reply(index, reply)?;
+            let end = server.scanner.end(rest).map_err(|_| Failure::Malformed)?;
+            let piece = &rest[..end.unwrap_or_else(|| server.scanner.take_scanned(rest.len()))];
+            let Some(&first) = piece.first() else { return Ok(used) };
+            used += piece.len();
+            let kind = server.unfinished.unwrap_or(first);
+            server.unfinished = end.is_none().then_some(kind);
+            // A RESP3 push message answers no command, and is skipped.
+            if kind != b'>' {
+                self.take_piece(index, kind, piece, end.is_some())?;
             }
         }
     }
 
-    fn take_reply(&mut self, index: usize, reply: &[u8]) -> Result<(), Failure<'static>> {
+    /// Handles the next bytes of a reply with the type byte `kind`. An error is one line, so it comes whole.
+    fn take_piece(
+        &mut self,
+        index: usize,
+        kind: u8,
+        piece: &[u8],
+        is_last: bool,
+    ) -> Result<(), Failure<'static>> {
         let server = &mut self.servers[index];
         let (pool, position) = (server.pool, server.position);
         let requester = server.tickets.front().ok_or(Failure::UnexpectedReply)?.requester;
+        let is_error = kind == b'-';
         match requester {
             Requester::Client { client, number, part } => {
-                server.tickets.pop_front();
-                match is_unavailable(reply) {
-                    true => self.count_failure(pool, position),
-                    false => self.pools[pool].keys.answered(position),
+                if is_error && is_unavailable(piece) {
+                    self.count_failure(pool, position);
+                } else if is_last {
+                    self.pools[pool].keys.answered(position);
                 }
-                self.deliver(client, number, part, reply);
+                self.deliver(client, number, part, piece, is_last);
             }
-            Requester::Handshake(_) if is_unavailable(reply) => return Err(Failure::Unavailable),
-            Requester::Handshake(_) if reply.starts_with(b"-NOAUTH") => return Err(Failure::PasswordNeeded),
-            Requester::Handshake(failure) if reply.starts_with(b"-") => return Err(failure),
             // A successful handshake does not reset the failure count, since it also succeeds during loading.
-            Requester::Handshake(_) => drop(server.tickets.pop_front()),
+            // If the server has no password, `redis_auth` guards only the proxy's own port.
+            Requester::Handshake(_) if !is_error || has_no_password(piece) => {}
+            Requester::Handshake(_) if is_unavailable(piece) => return Err(Failure::Unavailable),
+            Requester::Handshake(_) if piece.starts_with(b"-NOAUTH") => return Err(Failure::PasswordNeeded),
+            Requester::Handshake(failure) => return Err(failure),
+        }
+        if is_last {
+            self.servers[index].tickets.pop_front();
         }
         Ok(())
-    }
-
-    /// If an unfinished reply exceeds the output limit, closes its client and skips the reply, so that the
-    /// shared link stays usable. Returns how many bytes of the reply can be dropped now.
-    fn discard_oversized(&mut self, index: usize, reply: &[u8]) -> Result<usize, Failure<'static>> {
-        let server = &mut self.servers[index];
-        if !server.discarding {
-            if reply.len() <= self.pools[server.pool].config.client_output_buffer_limit {
-                return Ok(0);
-            }
-            let ticket = server.tickets.front().filter(|_| !reply.starts_with(b">"));
-            let Some(Requester::Client { client, .. }) = ticket.map(|ticket| ticket.requester) else {
-                return Err(Failure::UnexpectedReply);
-            };
-            server.discarding = true;
-            self.close_over_output_limit(client);
-        }
-        Ok(self.servers[index].scanner.discard_scanned())
     }
 
     /// Ends the link to a server. Every client that waits for a reply from it gets an error.
@@ -151,10 +139,12 @@ impl Proxy {
                 _ => self.count_failure(pool, position),
             }
         }
-        self.resume_clients();
         for ticket in in_flight {
             if let Requester::Client { client, number, part } = ticket.requester {
-                self.deliver(client, number, part, error.as_bytes());
+                if let Some(client) = self.links.client_mut(client) {
+                    client.discard_unfinished(number, part as usize);
+                }
+                self.deliver(client, number, part, error.as_bytes(), true);
             }
         }
     }
@@ -167,13 +157,6 @@ impl Proxy {
             let (at, time) = (&config.servers[server].at, config.health.retry_timeout);
             let text = format!("pool {}: server {at} is ejected for {} ms", config.name, time.0);
             self.log(LogLevel::Warning, text);
-        }
-    }
-
-    /// Resumes the paused clients whose server's queue is no longer full.
-    pub(crate) fn resume_clients(&mut self) {
-        for link in self.paused.clone() {
-            self.update_client(link);
         }
     }
 }

@@ -37,6 +37,14 @@
 //! - `ha-proxy` enforces `client_connections`, and accepts at most 10,000 clients in total. It disconnects a
 //!   client whose incomplete command or unread replies exceed 1 GiB (the pool settings
 //!   `client_query_buffer_limit` and `client_output_buffer_limit`, in bytes).
+//! - `ha-proxy` stops reading from a client while 4,096 of its commands, or 4 MiB of them, wait for servers.
+//!   Twemproxy reads on, so its memory grows, and a long pipeline can exceed the pool's `timeout`.
+//! - `ha-proxy` refuses a file in which a pool or a server has a Unix socket as its address.
+//! - `ha-proxy` has no statistics port and no counters. `INFO` on a pool's port lists the pool's servers, and
+//!   shows which are ejected.
+//! - If a server lacks the database of `redis_db`, `ha-proxy` fails its commands. Twemproxy silently uses
+//!   database 0, as it also does on a server that requires a password. Check where your keys are before you
+//!   replace it.
 
 pub mod bitmap;
 pub mod client;

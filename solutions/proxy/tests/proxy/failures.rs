@@ -46,6 +46,10 @@ fn a_dead_server_is_ejected_and_later_readmitted() {
     setup.send(client, &get(&one));
     assert!(setup.take(client).contains("Connection refused"));
     assert!(setup.log.last().unwrap().contains("is ejected for 5000 ms"), "{:?}", setup.log);
+    setup.send(client, "INFO\r\n");
+    let lines = "server0:name=s:1,address=s:1,weight=1,status=ejected\r\n\
+                 server1:name=s:2,address=s:2,weight=1,status=in_service\r\n";
+    assert!(setup.take(client).contains(lines));
     // The ejected server's keys go to the other server.
     setup.send(client, &get(&one));
     assert_eq!(setup.requests(2), get(&one));
@@ -124,5 +128,24 @@ fn oom_loading_and_busy_errors_count_as_server_failures() {
         setup.reply(1, &replies);
         assert_eq!(setup.take(client), replies);
         assert_eq!(setup.log.iter().any(|line| line.contains("is ejected")), ejected, "{error}");
+    }
+}
+
+#[test]
+fn a_reply_may_be_cut_anywhere_by_a_read_or_by_a_failure() {
+    let reply = "*1\r\n$9\r\n-OOM >a\r\n\r\n";
+    let failed = "-ERR the proxy's server s:1 failed: it closed the connection\r\n";
+    for cut in 1..reply.len() {
+        let mut setup = Setup::new("auto_eject_hosts = true\nserver_failure_limit = 1", 2);
+        let (one, two) = (setup.key_at(1), setup.key_at(2));
+        let client = setup.client();
+        let command = if cut % 2 == 0 { format!("MGET {one}\r\n") } else { format!("MGET {one} {two}\r\n") };
+        setup.send(client, &format!("MGET {one}\r\n{command}"));
+        setup.reply(1, &reply[..cut]);
+        setup.reply(1, &format!("{}{}", &reply[cut..], &reply[..cut]));
+        assert_eq!((setup.take(client), setup.log.len()), (reply.to_owned(), 0), "cut at {cut}");
+        setup.proxy.closed(setup.now, setup.links[&1]);
+        setup.reply(2, reply);
+        assert_eq!(setup.take(client), failed, "cut at {cut}");
     }
 }

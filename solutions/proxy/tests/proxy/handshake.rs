@@ -14,6 +14,23 @@ fn redis_auth_applies_to_both_clients_and_servers() {
     assert_eq!(setup.take(client), "$-1\r\n");
 }
 
+#[test]
+fn redis_auth_accepts_a_server_without_a_password_but_not_one_with_another() {
+    let refused = "-ERR the proxy's server s:1 failed: it does not take the password of redis_auth\r\n";
+    for (error, expected) in [
+        ("ERR AUTH <password> called without any password configured for the default user.", ":1\r\n"),
+        ("ERR Client sent AUTH, but no password is set", ":1\r\n"),
+        ("WRONGPASS invalid username-password pair or user is disabled.", refused),
+        ("ERR invalid password", refused),
+    ] {
+        let mut setup = Setup::new("redis_auth = \"secret\"", 1);
+        let client = setup.client();
+        setup.send(client, "AUTH secret\r\nINCR a\r\n");
+        setup.reply(1, &format!("-{error}\r\n:1\r\n"));
+        assert_eq!(setup.take(client), format!("+OK\r\n{expected}"), "{error}");
+    }
+}
+
 /// The handshake commands of redis-py, node-redis, ioredis, redis-rs and Lettuce, combined.
 #[test]
 fn hello_3_switches_client_and_server_to_the_newer_resp3_protocol() {

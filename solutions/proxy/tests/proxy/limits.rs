@@ -21,28 +21,20 @@ fn commands_over_the_rate_limit_are_refused() {
 }
 
 #[test]
-fn a_full_client_or_server_buffer_pauses_the_client() {
+fn a_client_is_paused_by_commands_in_flight_and_never_by_unread_replies() {
     let mut setup = Setup::new("", 1);
-    let client = setup.client();
-    assert!(setup.proxy.accepts_input(client));
+    let (client, other) = (setup.client(), setup.client());
     setup.send(client, "GET a\r\n");
-    setup.reply(1, &bulk(2 << 20));
-    assert!(!setup.proxy.accepts_input(client));
-    assert_eq!(setup.proxy.poll_resumed(), None);
-    setup.take(client);
-    assert_eq!(setup.proxy.poll_resumed(), Some(client));
-    // A client is also paused if its server does not read.
-    setup.send(client, &format!("SET a {}\r\n", "x".repeat(60_000)));
-    for _ in 0..300 {
-        setup.send(client, &format!("SET a {}\r\n", "x".repeat(60_000)));
+    setup.reply(1, &bulk(20 << 20));
+    assert!(setup.proxy.accepts_input(client));
+    let large = format!("*3\r\n$3\r\nSET\r\n$1\r\na\r\n{}", bulk(1 << 20));
+    for (command, count) in [(get("a"), 4096), (large, 4)] {
+        setup.send(client, &command.repeat(count));
+        assert!(!setup.proxy.accepts_input(client) && setup.proxy.accepts_input(other));
+        assert_eq!(setup.proxy.poll_resumed(), None);
+        setup.reply(1, &"+OK\r\n".repeat(count));
+        assert_eq!(setup.proxy.poll_resumed(), Some(client));
     }
-    assert!(!setup.proxy.accepts_input(client));
-    let other = setup.client();
-    assert!(setup.proxy.accepts_input(other), "it may want another server");
-    setup.send(other, "GET a\r\n");
-    assert!(!setup.proxy.accepts_input(other));
-    setup.requests(1);
-    assert_eq!([setup.proxy.poll_resumed(), setup.proxy.poll_resumed()], [Some(client), Some(other)]);
 }
 
 #[test]
@@ -91,6 +83,37 @@ fn replies_held_for_ordering_count_towards_the_output_limit() {
 }
 
 #[test]
+fn unfinished_parts_of_a_split_command_count_towards_the_output_limit() {
+    let mut setup = Setup::new(OUTPUT_LIMIT, 2);
+    let (one, two) = (setup.key_at(1), setup.key_at(2));
+    let client = setup.client();
+    setup.send(client, &format!("MGET {one} {two}\r\n"));
+    for port in [1, 2] {
+        setup.reply(port, &format!("*1\r\n{}", &bulk(900_000)[..600_000]));
+    }
+    assert_eq!(setup.take(client), OVER_OUTPUT_LIMIT);
+}
+
+#[test]
+fn the_proxys_own_replies_count_towards_the_output_limit() {
+    let mut setup = Setup::new(OUTPUT_LIMIT, 1);
+    let client = setup.client();
+    setup.send(client, &format!("ECHO {}\r\n", "x".repeat(60_000)).repeat(20));
+    assert_eq!((setup.take(client), setup.closed), (OVER_OUTPUT_LIMIT.to_owned(), vec![client]));
+}
+
+#[test]
+fn quit_closes_a_client_only_after_it_has_read_its_replies() {
+    let mut setup = Setup::new("", 1);
+    let client = setup.client();
+    setup.send(client, "GET a\r\nQUIT\r\n");
+    setup.reply(1, &bulk(300_000));
+    assert_eq!(setup.closed, []);
+    assert!(setup.take(client) == bulk(300_000) + "+OK\r\n");
+    assert_eq!(setup.closed, [client]);
+}
+
+#[test]
 fn an_oversized_reply_does_not_break_the_server_link() {
     let mut setup = Setup::new(OUTPUT_LIMIT, 1);
     let (client, other) = (setup.client(), setup.client());
@@ -113,6 +136,7 @@ fn clients_over_the_limit_are_refused_until_one_leaves() {
         setup.settle();
         assert_eq!(setup.take(third), "-ERR max number of clients reached\r\n");
         setup.send(first, "QUIT\r\n");
+        assert_eq!(setup.take(first), "+OK\r\n");
         let fourth = setup.client();
         setup.send(fourth, "PING\r\n");
         assert_eq!((setup.take(fourth), setup.closed), ("+PONG\r\n".to_owned(), vec![third, first]));

@@ -50,8 +50,8 @@ impl Setup {
                 }
                 Effect::Close { link } => {
                     self.closed.push(link);
-                    let bytes = self.proxy.pending(link).to_vec();
-                    self.final_output.insert(link, String::from_utf8(bytes).unwrap());
+                    let output = self.write(link);
+                    self.final_output.insert(link, output);
                     self.links.retain(|_, known| *known != link);
                     self.proxy.closed(self.now, link);
                 }
@@ -62,13 +62,18 @@ impl Setup {
 
     /// Takes a connection's pending output.
     pub(crate) fn take(&mut self, link: LinkId) -> String {
-        let bytes = self.proxy.pending(link).to_vec();
-        if !bytes.is_empty() {
-            self.proxy.sent(self.now, link, bytes.len());
-            self.settle();
+        let output = self.write(link);
+        self.settle();
+        output + &self.final_output.remove(&link).unwrap_or_default()
+    }
+
+    fn write(&mut self, link: LinkId) -> String {
+        let mut bytes = Vec::new();
+        while let pending @ [_, ..] = self.proxy.pending(link) {
+            bytes.extend_from_slice(pending);
+            self.proxy.sent(self.now, link, pending.len());
         }
-        let final_output = self.final_output.remove(&link).unwrap_or_default();
-        String::from_utf8(bytes).unwrap() + &final_output
+        String::from_utf8(bytes).unwrap()
     }
 
     /// Takes the commands that were sent to a server since the last call.

@@ -22,6 +22,8 @@ pub(super) struct Connection {
     link: LinkId,
     state: Rc<ConnState>,
     linger: Linger,
+    /// The client has shut down its side of the connection, and only waits for replies.
+    input_ended: bool,
 }
 
 impl Connection {
@@ -32,7 +34,7 @@ impl Connection {
         state: Rc<ConnState>,
     ) -> Connection {
         let socket = state.attach(Socket::Tcp(stream));
-        Connection { driver, socket, link, state, linger: Linger::default() }
+        Connection { driver, socket, link, state, linger: Linger::default(), input_ended: false }
     }
 
     /// Feeds input to the proxy until the socket is drained. Returns `Ready` when the connection ends.
@@ -49,7 +51,7 @@ impl Connection {
                     self.state.blocked.set(false);
                 }
             }
-            if !self.driver.proxy.borrow_mut().accepts_input(self.link) {
+            if self.input_ended || !self.driver.proxy.borrow_mut().accepts_input(self.link) {
                 return Poll::Pending;
             }
             let full = ready!(self.read(cx))?;
@@ -65,7 +67,13 @@ impl Connection {
     fn read(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<bool>> {
         let driver = &self.driver;
         let mut scratch = driver.scratch.borrow_mut();
-        let length = ready!(self.socket.poll_read(cx, &mut scratch))?;
+        let length = match ready!(self.socket.poll_read(cx, &mut scratch)) {
+            Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => {
+                self.input_ended = driver.event(|proxy, _| proxy.end_of_input(self.link));
+                return Poll::Ready(if self.input_ended { Ok(false) } else { Err(error) });
+            }
+            outcome => outcome?,
+        };
         driver.proxy.borrow_mut().receive(clock::now(), self.link, &scratch[..length]);
         let full = length == scratch.len();
         driver.settle();
@@ -99,7 +107,6 @@ impl Future for Connection {
     fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<()> {
         let this = self.get_mut();
         this.state.waker.register(cx.waker());
-        // An error and EOF are handled alike.
         let done = this.pump(cx);
         done.map(|_| this.driver.forget(this.link))
     }

@@ -111,8 +111,7 @@ impl Driver {
 
     fn write(self: &Rc<Self>, link: LinkId, state: &ConnState) {
         let mut proxy = self.proxy.borrow_mut();
-        let Some(written) = state.write_at_once(proxy.pending(link)) else { return };
-        if written > 0 {
+        while let Some(written) = state.write_at_once(proxy.pending(link)) {
             proxy.sent(clock::now(), link, written);
         }
         drop(proxy);

@@ -1,11 +1,14 @@
 //! `ha-proxy` in front of real processes, and compared with Twemproxy.
 
 use std::collections::BTreeMap;
+use std::io::Write;
+use std::net::{Shutdown, TcpStream};
+use std::time::Duration;
 
 use core_types::Frame;
 use redis::TypedCommands;
 use system::reply::{bulk, ok};
-use system::{Kind, Proxy, ProxyKind, Server, redis_tool_or_skip, wait};
+use system::{Client, Kind, Proxy, ProxyKind, Server, redis_tool_or_skip, wait};
 
 fn servers(count: usize) -> Vec<Server> {
     (0..count).map(|_| Server::start(Kind::Ours, &[])).collect()
@@ -103,6 +106,37 @@ fn our_proxy_and_twemproxy_both_eject_a_server_that_is_out_of_memory() {
         let proxy = Proxy::start(kind, &settings, &ports(&servers));
         let refused = (0..100).filter(|n| proxy.client().run(&format!("SET key:{n} 1")) != ok());
         assert_eq!(refused.count(), 1, "{kind:?}");
+    }
+}
+
+#[test]
+fn redis_auth_guards_a_pool_whose_server_has_no_password() {
+    let servers = servers(1);
+    for kind in both_kinds() {
+        let proxy = Proxy::start(kind, &[("redis_auth", "secret")], &ports(&servers));
+        let mut client = proxy.client();
+        assert!(matches!(client.run("SET key 1"), Frame::Error(_)), "{kind:?}");
+        client.ok("AUTH secret");
+        client.ok("SET key 1");
+    }
+}
+
+/// The commands and the replies are each larger than the buffers of the sockets.
+#[test]
+fn a_client_may_write_a_whole_pipeline_and_shut_down_before_it_reads() {
+    const COUNT: usize = 4000;
+    let servers = servers(1);
+    let text = "x".repeat(10_000);
+    assert_eq!(servers[0].client().set(&text, text.as_bytes()), ok());
+    for kind in both_kinds() {
+        let proxy = Proxy::start(kind, &[], &ports(&servers));
+        let mut stream = TcpStream::connect(("127.0.0.1", proxy.port())).expect("a connection");
+        stream.set_write_timeout(Some(Duration::from_secs(10))).expect("a timeout");
+        let get = format!("*2\r\n$3\r\nGET\r\n$10000\r\n{text}\r\n");
+        stream.write_all(get.repeat(COUNT).as_bytes()).expect("the proxy keeps reading");
+        stream.shutdown(Shutdown::Write).expect("the connection is open");
+        let replies = Client::over(stream).expect("a client").read_to_end();
+        assert!(replies == format!("$10000\r\n{text}\r\n").repeat(COUNT).as_bytes(), "{kind:?}");
     }
 }
 

@@ -25,9 +25,14 @@ impl ProxyHost {
     }
 
     fn write(&mut self, link: LinkId, io: &mut Io<'_, '_>) {
-        if let Some(conn) = self.conn(link) {
+        let Some(conn) = self.conn(link) else { return };
+        loop {
+            let offered = self.proxy.pending(link).len();
             let written = io.write(conn, self.proxy.pending(link));
             self.proxy.sent(io.now(), link, written);
+            if written < offered || self.proxy.pending(link).is_empty() {
+                break;
+            }
         }
     }
 
