@@ -21,6 +21,8 @@
 //! - Values must be UTF-8. Comments and `user` lines may use any encoding.
 //! - Up to 20 invalid lines are reported at once. Include loops are rejected, and `databases` is at most
 //!   1,048,576. Redis crashes in both cases.
+//! - `CONFIG REWRITE` repeats a directive after an included file that sets it, even with its default value.
+//!   In Redis, the included file's old value can return at the next start.
 //! - Files that Redis 8 or Valkey 9 has rewritten can be read: their new names for old directives are
 //!   accepted, and so are their new tuning directives, without effect.
 //! - After `rename-command`, a command from a master or an append-only file is also recognized by its
@@ -282,6 +284,10 @@ pub struct Config {
     pub aof_load_truncated: bool,
     /// The lines `user name rule …`, without the first word.
     pub users: Vec<Vec<Vec<u8>>>,
+    /// The `user` lines of included files. A later line of the main file replaces one in `users`.
+    pub included_users: Vec<Vec<Vec<u8>>>,
+    /// The directives that included files set.
+    pub included: Vec<&'static str>,
     /// The contents of the ACL file at startup.
     pub users_file: Option<Vec<u8>>,
     /// The path of the ACL file, inside `dir`; empty for none.
@@ -426,6 +432,8 @@ impl Default for Config {
             auto_aof_rewrite_min_size: 64 << 20,
             aof_load_truncated: true,
             users: Vec::new(),
+            included_users: Vec::new(),
+            included: Vec::new(),
             users_file: None,
             aclfile: String::new(),
             acl_opens_channels: false,

@@ -92,6 +92,11 @@ pub trait Host {
         Ok(())
     }
 
+    /// Tries to raise the open file limit for `maxclients`. Returns how many of these clients fit.
+    fn allow_clients(&mut self, config: &Config) -> usize {
+        config.maxclients
+    }
+
     /// Sets the OOM killer score. `None` restores the original score.
     fn set_oom_score(&mut self, wanted: Option<OomScore>) -> Result<(), String> {
         let _ = wanted;

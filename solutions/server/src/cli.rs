@@ -81,6 +81,7 @@ use settings::Settings;
 
 /// Runs `ha-cli`. `args` excludes the program name.
 pub fn main(args: &[OsString]) -> ExitCode {
+    crate::title::set_for_client(args);
     #[cfg(unix)]
     until::end_attempt_with_parent();
     let succeeded = match args::parse(args) {

@@ -28,6 +28,9 @@
 //!   exercise, it ends with one line that names the exercise; see [`unwritten`].
 //! - A server that cannot start also prints the reason on standard error, if its log goes elsewhere. Redis
 //!   only logs it.
+//! - Of a server's arguments, the process list shows only the file, `--port` and `--sentinel`, whatever
+//!   `set-proc-title` says. It shows none of `ha-cli`'s if they include `-a` or `-u`, whereas `redis-cli`
+//!   leaves the password there. Both work only on Linux and macOS, and only once the program has started.
 //! - `INFO` shows 0 as the CPU time of the main thread outside of Linux, and as all CPU times on Windows.
 //! - With `HA_EXIT_WITH_PARENT=1`, the process exits at the end of standard input. A program that starts
 //!   nodes holds the other end of that pipe, so it leaves no node behind if it is killed.
@@ -57,6 +60,7 @@ mod start;
 #[cfg(unix)]
 mod stop;
 mod tasks;
+mod title;
 pub mod unwritten;
 
 pub use meters::{Counting, used_memory};

@@ -8,7 +8,7 @@ use node::{Host, OomScore};
 use crate::bind::listen_for_clients;
 use crate::listeners::{Listeners, PortKind};
 use crate::log::Log;
-use crate::reason;
+use crate::{limits, reason};
 
 pub(crate) struct Process {
     pub(crate) listeners: Rc<Listeners>,
@@ -36,6 +36,10 @@ impl Host for Process {
         // Close the old listeners first, because they may hold the same address.
         self.listeners.close_ports();
         self.open_ports(new).inspect_err(|_| drop(self.open_ports(old))).map_err(|error| reason(&error))
+    }
+
+    fn allow_clients(&mut self, config: &Config) -> usize {
+        limits::allowed_clients(config.maxclients, 0, &self.log, config.mode().log_mark()).unwrap_or(0)
     }
 
     fn set_oom_score(&mut self, wanted: Option<OomScore>) -> Result<(), String> {

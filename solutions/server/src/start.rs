@@ -19,7 +19,7 @@ use crate::log::Log;
 use crate::meters::ProcessMeters;
 use crate::process_settings::Process;
 use crate::signals::Signals;
-use crate::{allocator, bind, clock, daemon, files, limits, reason, unwritten};
+use crate::{allocator, bind, clock, daemon, files, limits, reason, title, unwritten};
 
 /// If this variable is set, the process exits at the end of standard input.
 pub(crate) const EXIT_WITH_PARENT: &str = "HA_EXIT_WITH_PARENT";
@@ -45,6 +45,7 @@ pub fn main(args: &[String]) -> ExitCode {
         }
         _ => {}
     }
+    title::set_for_server(args);
     let mut config = match files::load_config(args) {
         Ok(config) => config,
         Err(error @ LoadError::Lines(_)) => {

@@ -17,14 +17,15 @@ pub(crate) fn main() -> ExitCode {
     if ours.is_empty() {
         println!("This shell's jobs include no server that is still running.");
     }
+    let ports = processes::ports_of(&ours);
     ours.iter().for_each(Process::terminate);
     let left = wait_for_exit(&ours);
     // Report only now, after the servers' last log lines: they write to the same terminal.
     for server in ours.iter().filter(|server| !left.contains(server)) {
-        println!("Ended: {}", server.line);
+        println!("Ended: {}", describe(server, &ports));
     }
     for server in &left {
-        println!("Still running: {}", server.line);
+        println!("Still running: {}", describe(server, &ports));
         println!(
             "  It may be unable to save its data: check its log. To stop it anyway: kill -9 {}",
             server.pid
@@ -32,6 +33,12 @@ pub(crate) fn main() -> ExitCode {
     }
     println!("To stop all of the workbook's servers: cargo workbook cluster down");
     if left.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+}
+
+/// Names a server without its command line, which may hold a password.
+fn describe(server: &Process, ports: &[(u16, Process)]) -> String {
+    let port = ports.iter().find(|(_, owner)| owner == server).map(|(port, _)| format!(" on port {port}"));
+    format!("{}{} (process {})", server.name, port.unwrap_or_default(), server.pid)
 }
 
 /// Waits for `servers` to exit, and returns those that are still running at the timeout.

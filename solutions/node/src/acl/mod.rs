@@ -12,7 +12,8 @@
 //! - `requirepass` protects `default` even if an ACL file omits that user. Redis then accepts every client.
 //! - `CONFIG REWRITE` writes no `user default` line if `requirepass` describes that user fully. Redis writes
 //!   one, and at the next start it overrides a `requirepass` that you have edited in the file.
-//! - Only one `ACL LOAD` or `ACL SAVE` runs at a time. A second client gets an error.
+//! - `CONFIG REWRITE` writes the user of an included file only if it has changed, and as `off` if it was
+//!   deleted. That line overrides the included one. Redis writes a duplicate, and then does not start.
 
 mod command_index;
 mod describe;
@@ -153,11 +154,14 @@ impl Acl {
         }
     }
 
-    /// The configuration lines for all users. `default` is omitted if `requirepass` describes it fully.
-    pub(crate) fn lines(&self, requirepass: Option<&str>) -> Vec<Vec<u8>> {
-        let is_implied =
-            |name: &[u8], user: &User| name == DEFAULT && *user == User::default_with(requirepass);
-        let missing = self.all().filter(|(name, user)| !is_implied(name, user));
-        missing.map(|(name, user)| user.line(name)).collect()
+    /// The configuration lines for the users that differ from those in `implied`.
+    pub(crate) fn lines(&self, implied: &Acl) -> Vec<Vec<u8>> {
+        let changed = self
+            .all()
+            .filter(|(name, user)| implied.find(name).and_then(|id| implied.user(id)) != Some(user));
+        // No line can delete the user of an included file, so replace it by one that may do nothing.
+        let nobody = User::new(false);
+        let deleted = implied.all().filter(|(name, _)| self.find(name).is_none());
+        changed.chain(deleted.map(|(name, _)| (name, &nobody))).map(|(name, user)| user.line(name)).collect()
     }
 }

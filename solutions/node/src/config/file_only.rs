@@ -26,8 +26,14 @@ impl Config {
         }
     }
 
-    /// Adds a line `user name rule …`. `line` starts with the name.
-    pub(super) fn add_user(&mut self, line: Vec<Vec<u8>>) -> Result<(), UserError> {
+    /// Adds a line `user name rule …`. `line` starts with the name. The main file may redefine the user of an
+    /// included file, because `CONFIG REWRITE` cannot change that file.
+    pub(super) fn add_user(&mut self, line: Vec<Vec<u8>>, is_included: bool) -> Result<(), UserError> {
+        if is_included {
+            self.included_users.push(line.clone());
+        } else {
+            self.users.retain(|user| user[0] != line[0] || !self.included_users.contains(user));
+        }
         if self.users.iter().any(|user| user[0] == line[0]) {
             return Err(UserError::Duplicate(line[0].clone()));
         }

@@ -222,7 +222,7 @@ impl<'r> Loader<'r> {
             // User names, patterns and passwords need not be UTF-8, as in `ACL SETUSER`.
             return Ok(self
                 .config
-                .add_user(words.iter().skip(1).map(<[u8]>::to_vec).collect())
+                .add_user(words.iter().skip(1).map(<[u8]>::to_vec).collect(), depth > 0)
                 .map_err(ValueError::User));
         }
         let words: Result<Vec<&str>, _> = words.iter().map(std::str::from_utf8).collect();
@@ -240,7 +240,11 @@ impl<'r> Loader<'r> {
                 self.includes += 1;
                 let path = join(&self.config.dir, path);
                 let text = read_file(self.read, &path)?;
+                let before = self.given.len();
                 self.take_text(&text, &path, depth + 1)?;
+                if depth == 0 {
+                    self.config.included.extend(&self.given[before..]);
+                }
                 Ok(Ok(()))
             }
             // This is the line of a plain `--sentinel`, which has already selected the mode.

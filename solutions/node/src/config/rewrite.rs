@@ -15,7 +15,8 @@ impl Config {
     ///
     /// Comments, blank lines, unknown lines and the order of directives are preserved, in any encoding. A
     /// directive replaces its first line in the file, and its other lines are removed. A directive that is
-    /// not in the file is appended, unless it has its default value.
+    /// not in the file is appended, unless it has its default value. A directive that an included file sets
+    /// is also written after the `include` line, or that file's old value would return at the next start.
     pub fn rewrite(&self, old: &[u8]) -> Vec<u8> {
         self.rewrite_with(old, &[], false)
     }
@@ -52,7 +53,12 @@ impl Config {
                     let index = kind.and_then(|kind| unplaced.get_mut(&kind)?.pop_front());
                     lines.push(index.map_or_else(Vec::new, |index| more[index].clone()));
                 }
-                None => lines.push(line.to_owned()),
+                None => {
+                    if name.is_some_and(|name| name.eq_ignore_ascii_case("include")) {
+                        done.retain(|name| !self.included.contains(name));
+                    }
+                    lines.push(line.to_owned());
+                }
             }
         }
         // The final newline does not start another line.
@@ -79,26 +85,30 @@ impl Config {
     fn lines_of(&self, directive: &Directive, defaults: &Config, in_file: bool) -> Vec<String> {
         let (value, default) = (directive.show(self), directive.show(defaults));
         let name = directive.name;
-        if value == default && !in_file {
+        let is_included = self.included.contains(&name);
+        if value == default && !in_file && !is_included {
             return Vec::new();
         }
         match name {
             // In a cluster, `nodes.conf` determines the master.
-            "replicaof" if value.is_empty() || self.cluster_enabled => Vec::new(),
+            "replicaof" if self.cluster_enabled => Vec::new(),
+            "replicaof" if value.is_empty() => Vec::from_iter(is_included.then(|| format!("{name} no one"))),
             "bind" if value.is_empty() => vec![format!("{name} \"\"")],
             // These values consist of several words that need no quotes.
             "replicaof" | "bind" | "shutdown-on-sigint" | "shutdown-on-sigterm" | "oom-score-adj-values" => {
                 vec![format!("{name} {value}")]
             }
-            "save" if value.is_empty() => vec![format!("{name} \"\"")],
+            // Each line adds a save point, so those of an included file must be cleared first.
             "save" => {
-                self.save.iter().map(|(seconds, changes)| format!("{name} {seconds} {changes}")).collect()
+                let clear = (value.is_empty() || is_included).then(|| format!("{name} \"\""));
+                let points = self.save.iter().map(|(seconds, changes)| format!("{name} {seconds} {changes}"));
+                clear.into_iter().chain(points).collect()
             }
             "client-output-buffer-limit" => {
                 let (words, defaults): (Vec<_>, Vec<_>) =
                     (value.split(' ').collect(), default.split(' ').collect());
-                let classes =
-                    words.chunks(4).zip(defaults.chunks(4)).filter(|(class, default)| class != default);
+                let classes = words.chunks(4).zip(defaults.chunks(4));
+                let classes = classes.filter(|(class, default)| is_included || class != default);
                 classes.map(|(class, _)| format!("{name} {}", class.join(" "))).collect()
             }
             _ => {
@@ -115,7 +125,10 @@ fn kind_of<'a>(words: impl Iterator<Item = &'a [u8]>) -> Vec<u8> {
 
 #[cfg(test)]
 mod tests {
+    use core_types::ArgsBuf;
+
     use super::*;
+    use crate::config::Source;
 
     #[test]
     fn rewrite_keeps_sentinel_lines_in_place() {
@@ -154,6 +167,42 @@ mod tests {
         assert_eq!(again.rewrite(&new), new, "a second time changes nothing");
         again.file.clone_from(&config.file);
         assert_eq!(again, config);
+    }
+
+    #[test]
+    fn no_old_value_of_an_included_file_returns() {
+        let included = "requirepass old\nmasterauth old\nreplicaof h 1\nsave 5 5\nmaxmemory 1mb\n\
+                        client-output-buffer-limit normal 1 1 1\nlazyfree-lazy-expire yes";
+        let load = |main: &[u8]| {
+            let read = &mut |source: Source<'_>| match source {
+                Source::File("main.conf") => Ok(main.to_vec()),
+                _ => Ok(included.into()),
+            };
+            Config::for_server(&["main.conf"], read).unwrap()
+        };
+        let values = |config: &Config| config.get_matching(ArgsBuf::from_parts(["*"]).as_args());
+        let own = "requirepass own\nsave 7 7\nreplicaof h 2\n";
+        let changes = [
+            ["requirepass", "new"],
+            ["masterauth", ""],
+            ["save", "9 9"],
+            ["maxmemory", "0"],
+            ["client-output-buffer-limit", "normal 0 0 0"],
+            ["lazyfree-lazy-expire", "no"],
+        ];
+        for old in ["include a\n".into(), format!("{own}include a\n"), format!("include a\n{own}include b\n")]
+        {
+            let mut config = Config { replicaof: None, ..load(old.as_bytes()) };
+            config.set(ArgsBuf::from_parts(changes.concat()).as_args(), true).unwrap();
+            let new = config.rewrite(old.as_bytes());
+            assert_eq!(values(&load(&new)), values(&config), "{}", String::from_utf8_lossy(&new));
+            let lines = |text: &[u8]| {
+                Vec::from_iter(
+                    String::from_utf8_lossy(text).lines().filter(|line| !line.is_empty()).map(String::from),
+                )
+            };
+            assert_eq!(lines(&load(&new).rewrite(&new)), lines(&new), "a second time adds no directive");
+        }
     }
 
     #[test]

@@ -1,5 +1,6 @@
 //! A Redis node, built by hand: `ha-server [file.conf] [--directive value …]`.
 
+use std::ffi::OsString;
 use std::process::ExitCode;
 
 /// Like Redis, release builds do not use the system allocator.
@@ -12,5 +13,11 @@ static ALLOCATOR: server::Counting<mimalloc::MiMalloc> = server::Counting(mimall
 static ALLOCATOR: server::Counting<std::alloc::System> = server::Counting(std::alloc::System);
 
 fn main() -> ExitCode {
-    server::main(&std::env::args().skip(1).collect::<Vec<_>>())
+    // The panic of `std::env::args` would print the argument, which may be a password.
+    let Ok(args) = std::env::args_os().skip(1).map(OsString::into_string).collect::<Result<Vec<_>, _>>()
+    else {
+        eprintln!("The arguments must be UTF-8 text.");
+        return ExitCode::FAILURE;
+    };
+    server::main(&args)
 }

@@ -220,3 +220,17 @@ fn a_low_open_file_limit_lowers_maxclients_or_aborts_startup() {
         [enough, too_few].map(|server| log_lines_about_files(&server.log())).into()
     });
 }
+
+#[test]
+#[cfg(target_os = "linux")]
+fn maxclients_can_rise_only_as_far_as_the_open_file_limit_can() {
+    let Some(_) = system::redis_tool_or_skip("setpriv") else { return };
+    system::compare::alike(|kind| {
+        let prelude = format!("ulimit -Sn 60\n{}", with_limit(200).replace("ulimit -n", "ulimit -Hn"));
+        let server = Server::start_in_shell(kind, &prelude, &["--maxclients", "10"]);
+        server.configure("maxclients", "168");
+        let refusal = format!("{:?}", server.run("CONFIG SET maxclients 169"));
+        assert!(refusal.contains("try with 168"), "{kind:?}: {refusal}");
+        vec![refusal, format!("{:?}", server.run("CONFIG GET maxclients"))]
+    });
+}

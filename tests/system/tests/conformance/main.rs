@@ -11,7 +11,6 @@
 //! - `ZRANGEBYLEX`, `ZLEXCOUNT` and `ZREMRANGEBYLEX` are unspecified on a set whose scores differ. We use
 //!   binary search and Redis scans small sets linearly, so even the removed members can differ. No such calls
 //!   are generated.
-//! - `CONFIG SET maxclients` above the system's limit is accepted; Redis refuses it.
 //! - `HELP` and `DOCTOR` texts are our own, as are the sentences of `COMMAND DOCS`; `COMMAND LIST` names no
 //!   subcommands.
 //! - `FUNCTION STATS` names an engine only if there are libraries for it. It counts no functions, and

@@ -10,6 +10,7 @@ mod cli_signals;
 mod cluster_prompts;
 mod key_distribution;
 mod lifecycle;
+mod passwords;
 mod proxy;
 mod stop;
 mod tool_interruptions;

@@ -8,9 +8,9 @@ use system::{Kind, Server, free_port, ha_cli, redis_tool};
 
 /// Starts two servers, suspends the first, and then runs `--stop` twice.
 const SESSION: &str = r#"
-"$1" --port $3 > /dev/null 2>&1 &
+"$1" --port $3 --save "" --masterauth sesame > /dev/null 2>&1 &
 paused=$!
-"$2" --port $4 > /dev/null 2>&1 &
+"$2" --port $4 --save "" --masterauth sesame --bind 127.0.0.1 --set-proc-title no > /dev/null 2>&1 &
 trap "kill -9 $paused $! 2> /dev/null" EXIT
 for port in $3 $4; do until [ "$("$5" -p $port PING 2> /dev/null)" = PONG ]; do :; done; done
 kill -STOP $paused
@@ -37,6 +37,7 @@ fn the_stop_command_leaves_servers_of_other_shells_running() {
     let ended: Vec<&str> = text.lines().filter(|line| line.starts_with("Ended: ")).collect();
     assert!(output.status.success() && ended.len() == 2, "{output:?}");
     assert!(ports.iter().all(|port| ended.iter().any(|line| line.contains(port.as_str()))), "{text}");
+    assert!(!text.contains("sesame"), "{text}");
     let (_, second_time) = text.split_once("no server that is still running").expect("a second answer");
     assert!(second_time.contains("cargo workbook cluster down"), "{text}");
     assert!(!second_time.contains(&neighbour.pid().to_string()), "{text}");

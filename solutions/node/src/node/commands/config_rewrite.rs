@@ -3,6 +3,8 @@
 use bytes::Bytes;
 use core_types::{LogLevel, Reply};
 
+use crate::acl::Acl;
+use crate::config::Config;
 use crate::effect::{FileEffect, FileEvent, FileId};
 use crate::node::Node;
 use crate::node::conn::Conn;
@@ -92,7 +94,9 @@ impl Node {
                 };
                 // If there is an ACL file, users are not written here: `ACL SAVE` stores them.
                 if self.config.aclfile.is_empty() {
-                    lines.extend(self.acl.lines(self.config.requirepass.as_deref()));
+                    let Config { requirepass, included_users, acl_opens_channels, .. } = &self.config;
+                    let implied = Acl::new(requirepass.as_deref(), included_users, None, *acl_opens_channels);
+                    lines.extend(self.acl.lines(&implied));
                 }
                 let new = Bytes::from(self.config.rewrite_with(&old, &lines, everything));
                 let file = self.files.ids.allocate();

@@ -79,6 +79,13 @@ fn config_set(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
 impl Node {
     /// Applies the changed directives that affect the process. `old` is the previous configuration.
     fn change_host(&mut self, old: &Config, changed: &[&str]) -> Result<(), ErrorReply> {
+        if old.maxclients != self.config.maxclients {
+            let allowed = self.process.host.allow_clients(&self.config);
+            if allowed < self.config.maxclients {
+                let why = "The operating system is not able to handle the specified number of clients";
+                return Err(config::failed("maxclients", format!("{why}, try with {allowed}")));
+            }
+        }
         let listens = [
             ("port", old.port != self.config.port, "Unable to listen on this port. Check server logs."),
             ("bind", old.bind != self.config.bind, "Failed to bind to specified addresses."),
