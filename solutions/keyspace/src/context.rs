@@ -58,8 +58,6 @@ pub struct Effects {
     pub ready: Vec<(usize, Box<[u8]>)>,
     /// The event classes to record. Set by the caller, and not reset by [`clear`](Effects::clear).
     pub wanted: Classes,
-    /// The client's output limit in bytes. Set by the caller, and not reset by [`clear`](Effects::clear).
-    pub most_reply: Option<u64>,
     /// The keyspace events of the `wanted` classes, in order.
     pub events: Vec<Event>,
     /// Databases that were flushed or swapped. Any of their keys may have changed without an event.
@@ -100,7 +98,7 @@ impl TimeoutReply {
 }
 
 impl Effects {
-    /// Resets the effects for the next command. Keeps `wanted`, `most_reply` and the allocations.
+    /// Resets the effects for the next command. Keeps `wanted` and the allocations.
     pub fn clear(&mut self) {
         self.dirty = 0;
         self.before.clear();

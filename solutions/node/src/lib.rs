@@ -60,6 +60,7 @@ mod effect;
 mod meters;
 mod migrate;
 mod node;
+mod output_buffer;
 mod persistence;
 mod propagated;
 mod quoting;

@@ -75,8 +75,11 @@ impl Session {
         let mut bytes = BytesMut::new();
         write_command(&mut bytes, args.iter().copied());
         self.node.receive(Session::NOW, self.client, &bytes);
-        let mut reply = BytesMut::from(self.node.pending(self.client));
-        self.node.sent(Session::NOW, self.client, reply.len());
+        let mut reply = BytesMut::new();
+        while let chunk @ [_, ..] = self.node.pending(self.client) {
+            reply.extend_from_slice(chunk);
+            self.node.sent(Session::NOW, self.client, chunk.len());
+        }
         let frame = FrameDecoder::new().decode(&mut reply).expect("a reply is well formed");
         assert!(reply.is_empty(), "one command, one reply");
         frame.expect("a command is answered")

@@ -31,6 +31,11 @@ pub trait Reply {
     fn big_number(&mut self, digits: &str);
     /// Text for a person to read; `format` is `txt` or `mkd`.
     fn verbatim(&mut self, format: &str, text: &[u8]);
+    /// True once the client's output limit is reached. The rest of the reply is then discarded, so a command
+    /// may stop producing it. An encoder has no limit, and need not implement this method.
+    fn is_full(&self) -> bool {
+        false
+    }
 }
 
 /// Writes a double as C's `printf("%.17g")` does, which is what Redis sends (`addReplyDouble` in

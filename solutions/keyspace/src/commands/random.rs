@@ -9,14 +9,6 @@ pub(super) fn one(rng: &mut Rng, len: usize) -> usize {
     rng.below(len as u64) as usize
 }
 
-/// The number of draws for a negative `count`, which allows repeats. It is capped, because each member takes
-/// at least six bytes of the reply, and a client whose output exceeds `reply_limit` is closed anyway.
-pub(super) fn repeated(count: i64, reply_limit: Option<u64>) -> usize {
-    let wanted = count.unsigned_abs();
-    let enough = reply_limit.filter(|_| count < 0).map_or(wanted, |limit| limit / 6 + 1);
-    wanted.min(enough) as usize
-}
-
 /// Samples `count` distinct positions below `len` uniformly, or all of them if there are fewer. Uses Floyd's
 /// algorithm, which never has to redraw.
 pub(super) fn distinct(rng: &mut Rng, len: usize, count: usize) -> BTreeSet<usize> {

@@ -116,18 +116,25 @@ fn random(ctx: &mut Ctx<'_>, args: Args<'_>, kind: Kind, with_details: bool) -> 
         (None, Some(_)) => ctx.reply.array(0),
         (Some(all), None) => reply_item(ctx.reply, all.at(random::one(&mut rng, all.len())).0),
         (Some(all), Some(count)) => {
-            let (len, wanted) = (all.len(), random::repeated(count, ctx.effects.most_reply));
+            let (len, wanted) = (all.len(), count.unsigned_abs() as usize);
             let shown = if count < 0 { wanted } else { wanted.min(len) };
             // Values and scores come in a flat array in RESP2, and in pairs in RESP3.
             let in_pairs = with_details && ctx.protocol == Protocol::Resp3;
             ctx.reply.array(if with_details && !in_pairs { 2 * shown } else { shown });
-            let mut show = |element| reply_element(ctx.reply, element, with_details, in_pairs);
+            let show = |reply: &mut dyn Reply, element| reply_element(reply, element, with_details, in_pairs);
             if count < 0 {
-                (0..wanted).for_each(|_| show(all.at(random::one(&mut rng, len))));
+                // The size of the value does not bound this loop, so it must end at the output limit.
+                for _ in 0..wanted {
+                    if ctx.reply.is_full() {
+                        break;
+                    }
+                    show(ctx.reply, all.at(random::one(&mut rng, len)));
+                }
             } else if wanted >= len {
-                all.for_each(show);
+                all.for_each(|element| show(ctx.reply, element));
             } else {
-                random::distinct(&mut rng, len, wanted).into_iter().for_each(|index| show(all.at(index)));
+                let drawn = random::distinct(&mut rng, len, wanted);
+                drawn.into_iter().for_each(|index| show(ctx.reply, all.at(index)));
             }
         }
     }

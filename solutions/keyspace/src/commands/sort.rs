@@ -110,24 +110,20 @@ fn sort_key(ctx: &mut Ctx<'_>, args: Args<'_>, may_store: bool) -> Outcome {
     if !skip_sort {
         order(ctx, &query, &mut elements)?;
     }
-    let shown = elements.into_iter();
-    let shown: Vec<Option<Text>> = if query.get.is_empty() {
-        shown.map(Some).collect()
-    } else {
-        let pairs =
-            shown.flat_map(|element| query.get.iter().map(move |pattern| (element.clone(), *pattern)));
-        pairs.map(|(element, pattern)| look_up(ctx, pattern, &element)).collect()
-    };
-    match query.store {
-        Some(key) => store_result(ctx, key, &shown),
-        None => {
-            ctx.reply.array(shown.len());
-            for text in shown {
-                match text {
-                    Some(text) => ctx.reply.bulk(&text),
-                    None => ctx.reply.null(),
-                }
-            }
+    let patterns = if query.get.is_empty() { &[b"#".as_slice()][..] } else { &query.get };
+    let len = elements.len() * patterns.len();
+    let pairs = elements.iter().flat_map(|element| patterns.iter().map(move |pattern| (element, *pattern)));
+    if let Some(key) = query.store {
+        let texts: Vec<_> = pairs.map(|(element, pattern)| look_up(ctx, pattern, element)).collect();
+        store_result(ctx, key, &texts);
+        return Ok(());
+    }
+    // Each value is written as soon as it is found, so that the client's output limit bounds the memory.
+    ctx.reply.array(len);
+    for (element, pattern) in pairs {
+        match look_up(ctx, pattern, element) {
+            Some(text) => ctx.reply.bulk(&text),
+            None => ctx.reply.null(),
         }
     }
     Ok(())

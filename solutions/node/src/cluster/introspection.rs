@@ -10,7 +10,7 @@ use super::arguments::known_at;
 use super::{Cluster, Context, Flag, Member};
 use crate::config::{Config, EndpointType};
 use crate::layers::sharding::ranges;
-use crate::layers::wire::Encoder;
+use crate::output_buffer::Encoder;
 use crate::reply::ReplyExt;
 
 impl Cluster {

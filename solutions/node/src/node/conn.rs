@@ -1,11 +1,11 @@
-use bytes::{Buf, BytesMut};
+use bytes::BytesMut;
 use core_types::{Endpoint, Frame, Millis, Offset, Protocol};
 
 use crate::acl::UserId;
 use crate::effect::ConnId;
 use crate::layers::redirection::RoutingFlags;
 use crate::layers::trees::OverLimit;
-use crate::layers::wire::{CommandDecoder, Encoder, FrameDecoder};
+use crate::layers::wire::{CommandDecoder, FrameDecoder};
 use crate::node::Node;
 use crate::node::blocking::Blocked;
 use crate::node::cluster::BusConn;
@@ -13,6 +13,7 @@ use crate::node::durability_barrier::Holds;
 use crate::node::pubsub::Subscriptions;
 use crate::node::sentinel::SentinelConn;
 use crate::node::transaction::Transaction;
+use crate::output_buffer::{Encoder, OutputBuffer};
 use crate::replication::Hello;
 
 /// The purpose of a connection.
@@ -98,8 +99,7 @@ pub(crate) struct Conn {
     pub(crate) last_input: Millis,
     pub(crate) last_command: &'static str,
     pub(crate) input: Input,
-    /// Pending output. Written bytes are dropped from the front.
-    pub(crate) out: BytesMut,
+    pub(crate) out: OutputBuffer,
     /// The total number of bytes written so far.
     pub(crate) sent: u64,
     /// The parts of the output that wait for a change to become durable.
@@ -137,6 +137,8 @@ pub(crate) struct Conn {
     pub(crate) subscriptions: Subscriptions,
     /// The approximate memory, in bytes, of the names of watched keys and subscribed channels.
     pub(crate) names: usize,
+    /// This connection's part of [`Conns::clients_memory`].
+    pub(crate) counted_memory: usize,
     /// What the client has announced with `REPLCONF`.
     pub(crate) hello: Hello,
     /// The flags set by `ASKING` and `READONLY` in a cluster.
@@ -180,22 +182,6 @@ impl Conn {
         self.blocked.is_some() || self.postponed || self.deferred
     }
 
-    /// Drops `count` bytes that the driver has written.
-    pub(crate) fn mark_sent(&mut self, count: usize) {
-        let count = count.min(self.out.len());
-        self.out.advance(count);
-        self.sent += count as u64;
-        if self.out.is_empty() {
-            // Reclaim the written space at the front of the buffer. If the buffer grew instead, that space
-            // would stay allocated but would not be counted.
-            let _ = self.out.try_reclaim(self.out.capacity() + 1);
-            if self.out.capacity() > KEEP_OUT {
-                // One large reply must not hold its memory for the rest of the connection's life.
-                self.out = BytesMut::new();
-            }
-        }
-    }
-
     /// The position of the end of the output, counted from the start of the connection.
     pub(crate) fn queued_until(&self) -> u64 {
         self.sent + self.out.len() as u64
@@ -214,9 +200,6 @@ pub(crate) fn size_of_name(name: &[u8]) -> usize {
 /// and the same seed would give another run in the browser, which has 32 bits.
 const CONN_OVERHEAD: usize = 700;
 
-/// The largest capacity that an empty output buffer keeps, in bytes.
-const KEEP_OUT: usize = 64 * 1024;
-
 /// The connection table. Slots are reused, and a generation number tells old and new connections apart.
 ///
 /// While a command runs, its connection is taken out of the table, so that the command can modify both the
@@ -227,8 +210,8 @@ pub(crate) struct Conns {
     free: Vec<u32>,
     open: usize,
     next_client_id: u64,
-    /// A client uses more than its share of `maxmemory-clients`.
-    pub(super) crowded: bool,
+    /// The memory of all normal and Pub/Sub clients, which `maxmemory-clients` limits.
+    clients_memory: usize,
 }
 
 #[derive(Debug, Default)]
@@ -268,6 +251,7 @@ impl Conns {
         slot.generation = slot.generation.wrapping_add(1);
         self.free.push(id.slot);
         self.open -= 1;
+        self.clients_memory -= conn.counted_memory;
         Some(conn)
     }
 
@@ -289,11 +273,28 @@ impl Conns {
         self.open
     }
 
-    /// Sets `crowded` if this connection uses more than an equal share of `maxmemory-clients`. That check is
-    /// enough: the total can only exceed the limit if some connection exceeds its share.
+    pub(crate) fn clients_memory(&self) -> usize {
+        self.clients_memory
+    }
+
+    /// Updates `clients_memory` after a connection has changed.
     #[inline]
-    pub(crate) fn check_share(&mut self, conn: &Conn, limit: Option<u64>) {
-        self.crowded |= limit.is_some_and(|limit| (conn.memory() * self.len()) as u64 > limit);
+    pub(crate) fn count_memory(&mut self, conn: &mut Conn) {
+        let memory = if matches!(conn.kind, Kind::Client) { conn.memory() } else { 0 };
+        self.clients_memory -= std::mem::replace(&mut conn.counted_memory, memory);
+        self.clients_memory += memory;
+    }
+
+    /// Drops `count` bytes that the driver has written. Returns the connection, and whether its output has
+    /// reached a new chunk.
+    #[inline]
+    pub(crate) fn mark_sent(&mut self, id: ConnId, count: usize) -> Option<(&Conn, bool)> {
+        let mut conn = self.slot_mut(id)?.conn.take()?;
+        let count = count.min(conn.out.front().len());
+        conn.sent += count as u64;
+        let has_next_chunk = conn.out.advance(count);
+        self.count_memory(&mut conn);
+        Some((self.slots[id.slot()].conn.insert(conn), has_next_chunk))
     }
 
     /// The maximum of `size` over all connections.
@@ -316,6 +317,7 @@ impl Node {
         work: impl FnOnce(&mut Node, &mut Conn) -> T,
     ) -> Option<T> {
         let mut conn = self.conns.slot_mut(id)?.conn.take()?;
+        self.limit_output(&mut conn);
         let result = work(self, &mut conn);
         self.finish(&mut conn);
         // The slot has not been reused, because a connection cannot be removed while it is taken out.

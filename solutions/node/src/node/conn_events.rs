@@ -23,9 +23,7 @@ impl Node {
             None
         };
         let open_to_all = self.acl.is_open();
-        if let Some(conn) = self.conns.get_mut(id) {
-            conn.authenticated = open_to_all;
-        }
+        self.with_conn(id, |_, conn| conn.authenticated = open_to_all);
         if let Some(text) = refusal {
             self.stats.rejected_connections += 1;
             self.send_raw(id, text.as_bytes());
@@ -190,8 +188,7 @@ impl Node {
         self.now = now;
         self.stats.net_output_bytes += count as u64;
         self.stats.writes += 1;
-        if let Some(conn) = self.conns.get_mut(id) {
-            conn.mark_sent(count);
+        if let Some((conn, has_next_chunk)) = self.conns.mark_sent(id, count) {
             match conn.kind {
                 Kind::Replica => {
                     self.stats.repl_output_bytes += count as u64;
@@ -200,6 +197,9 @@ impl Node {
                 }
                 Kind::Migrate(_) => self.migrations.sent(now, id, conn.out.is_empty()),
                 _ => {}
+            }
+            if has_next_chunk {
+                self.queue_writer(id);
             }
         }
     }
@@ -211,9 +211,7 @@ impl Node {
         self.run_background_work();
         self.publish_events(None);
         self.save_after_flushall(None);
-        if self.conns.crowded {
-            self.evict_clients();
-        }
+        self.enforce_clients_limit();
         if self.cluster.is_some() {
             self.settle_cluster();
         }

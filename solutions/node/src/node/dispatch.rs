@@ -4,7 +4,7 @@ use core_types::{Args, ExpiredKey, LogLevel, Origin, Reply};
 use keyspace::{CommandSpec, Ctx, ErrorReply, Flags, Handler};
 
 use crate::layers::one_replica::{CommandTraits, Gate, Refusal, expired_key, may_run};
-use crate::layers::wire::{Encoder, Limits};
+use crate::layers::wire::Limits;
 use crate::node::Node;
 use crate::node::commands::HANDLERS;
 use crate::node::conn::{Conn, Input, Replies};
@@ -12,6 +12,7 @@ use crate::node::http::is_http;
 use crate::node::latency_monitor::LatencyEvent;
 use crate::node::monitor::is_monitored;
 use crate::node::pubsub::subscriber_error;
+use crate::output_buffer::Encoder;
 use crate::table::{Call, Run};
 
 impl Node {
@@ -20,7 +21,7 @@ impl Node {
         let mut used = 0;
         self.resource_usage.start();
 
-        while used < buffer.len() && !conn.closing && !conn.waits() {
+        while used < buffer.len() && !conn.closing && !conn.waits() && !conn.out.has_overflowed() {
             // The limits are read for each command, because the previous one may have been `AUTH`.
             let limits = Limits {
                 bulk: self.config.proto_max_bulk_len as i64,
@@ -154,7 +155,7 @@ impl Node {
             conn.client_id, conn.addr
         );
         self.log(LogLevel::Warning, text);
-        if let Some(error) = conn.out[begin..].strip_prefix(b"-") {
+        if let Some(error) = conn.out.error_at(begin) {
             let error = String::from_utf8_lossy(error.trim_ascii_end());
             let text = format!(
                 "== CRITICAL == This master is sending an error to its replica: '{error}' after processing the command \
@@ -183,7 +184,7 @@ impl Node {
         } else {
             conn.encoder().error(text);
         }
-        self.stats.count_error(&conn.out[begin + 1..]);
+        conn.out.error_at(begin).into_iter().for_each(|error| self.stats.count_error(error));
     }
 
     /// Runs one command that has been admitted, counts it, and shows it to the monitors.
@@ -198,6 +199,8 @@ impl Node {
     pub(crate) fn run_unmonitored(&mut self, conn: &mut Conn, call: Call, args: Args<'_>, may_block: bool) {
         conn.last_command = call.spec.name;
         self.stats.commands_processed += 1;
+        // The previous command may have changed the limits, or the client's class.
+        self.limit_output(conn);
 
         let begin = conn.out.len();
         let started_at = self.resource_usage.begun();
@@ -227,13 +230,12 @@ impl Node {
         begin: usize,
         micros: u64,
     ) {
-        // A handler returns no result, so only its reply shows whether it has failed.
-        let failed = conn.out.get(begin) == Some(&b'-');
         let counters = self.stats.command(call.index);
         counters.count(micros, self.config.latency_tracking);
-        if failed {
+        // A handler returns no result, so only its reply shows whether it has failed.
+        if let Some(error) = conn.out.error_at(begin) {
             counters.failed += 1;
-            self.stats.count_error(&conn.out[begin + 1..]);
+            self.stats.count_error(error);
         }
 
         self.note_command_latency(call.spec, micros);
@@ -266,8 +268,6 @@ impl Node {
         };
 
         self.propagation.effects.wanted = self.wanted_events(Origin::Client);
-        self.propagation.effects.most_reply =
-            Some(self.config.client_output_buffer_limit[0].hard).filter(|limit| *limit > 0);
         let mut reply = Encoder::new(&mut conn.out, conn.protocol);
         let mut ctx = Ctx {
             keyspace: &mut self.keyspace,

@@ -141,10 +141,19 @@ impl Node {
         self.keyspace.draw_victim(by, volatile, self.config.maxmemory_samples, self.now)
     }
 
-    /// Closes clients, largest first, until their total memory is within `maxmemory-clients`.
-    pub(crate) fn evict_clients(&mut self) {
-        self.conns.crowded = false;
-        let Some(limit) = self.config.limit_of_clients() else { return };
+    /// Enforces `maxmemory-clients`.
+    #[inline]
+    pub(crate) fn enforce_clients_limit(&mut self) {
+        if let Some(limit) = self.config.limit_of_clients()
+            && self.conns.clients_memory() as u64 > limit
+        {
+            self.evict_clients(limit);
+        }
+    }
+
+    /// Closes clients, largest first, until their total memory is within `limit`.
+    #[cold]
+    fn evict_clients(&mut self, limit: u64) {
         let clients = self.conns.iter().filter(|conn| matches!(conn.kind, Kind::Client));
         let mut clients: Vec<(usize, ConnId, bool)> =
             clients.map(|conn| (conn.memory(), conn.id, conn.no_evict)).collect();
@@ -155,11 +164,14 @@ impl Node {
                 return;
             }
             total -= size;
-            self.stats.evicted_clients += 1;
-            let addr = self.conns.get(id).map_or("", |conn| &conn.addr);
-            self.log(LogLevel::Notice, format!("Evicting client: addr={addr} tot-mem={size}"));
-            self.drop_now(id);
+            self.with_conn(id, |node, conn| node.evict_client(conn, size));
         }
+    }
+
+    fn evict_client(&mut self, conn: &mut Conn, size: usize) {
+        self.stats.evicted_clients += 1;
+        self.log(LogLevel::Notice, format!("Evicting client: addr={} tot-mem={size}", conn.addr));
+        self.drop_taken(conn);
     }
 
     /// The memory that does not count against `maxmemory`.
@@ -179,19 +191,38 @@ impl Node {
         self.replica_buffers() + beyond + beyond / BLOCK * BLOCK_OVERHEAD + log.list_size()
     }
 
+    /// The `client-output-buffer-limit` of a normal or Pub/Sub client. Replication enforces that of replicas.
+    #[inline]
+    fn output_limit(&self, conn: &Conn) -> Option<OutputLimit> {
+        let class = if conn.subscriptions.is_empty() { 0 } else { 2 };
+        matches!(conn.kind, Kind::Client).then(|| self.config.client_output_buffer_limit[class])
+    }
+
+    /// Makes the output buffer discard what would get its client closed anyway, so that one huge reply takes
+    /// no more memory than the limits allow. As in Redis, the command still runs to its end.
+    #[inline]
+    pub(crate) fn limit_output(&self, conn: &mut Conn) {
+        conn.out.limit = self.output_limit(conn).and_then(|OutputLimit { hard, .. }| {
+            let of_all = self.config.limit_of_clients().filter(|_| !conn.no_evict);
+            let lowest = of_all.into_iter().chain((hard > 0).then_some(hard)).min()?;
+            usize::try_from(lowest).ok()
+        });
+    }
+
     /// Closes a client that exceeds its output buffer limit. The pending output is discarded, because the
     /// client may never read it.
     #[inline]
     pub(crate) fn check_output(&mut self, conn: &mut Conn) {
-        let class = match conn.kind {
-            // Replication enforces the limit for replicas.
-            Kind::Replica | Kind::MasterLink | Kind::Sentinel(_) | Kind::Migrate(_) | Kind::Bus(_) => return,
-            Kind::Client if conn.subscriptions.is_empty() => 0,
-            Kind::Client => 2,
+        let Some(OutputLimit { hard, soft, patience }) = self.output_limit(conn) else {
+            // The client may have become a replica after a reply was discarded.
+            if conn.out.has_overflowed() {
+                self.drop_taken(conn);
+            }
+            return;
         };
-        let OutputLimit { hard, soft, patience } = self.config.client_output_buffer_limit[class];
         let (limit, waiting) = (trees::OutputLimit { hard, soft, patience }, conn.out.len() as u64);
-        if conn.over_limit.check(self.now, waiting, &limit).is_some() && !conn.closing {
+        let is_over = conn.over_limit.check(self.now, waiting, &limit).is_some();
+        if is_over && (!conn.closing || conn.out.has_overflowed()) {
             let text = format!(
                 "Client id={} addr={} flags={} omem={waiting} scheduled to be closed ASAP for overcoming of output \
                  buffer limits.",
@@ -201,6 +232,9 @@ impl Node {
             );
             self.log(LogLevel::Warning, text);
             self.drop_taken(conn);
+        } else if conn.out.has_overflowed() {
+            // The lower of the two limits was `maxmemory-clients`.
+            self.evict_client(conn, conn.memory().max(conn.out.len()));
         }
     }
 
@@ -235,7 +269,7 @@ impl Node {
     /// Closes a connection that is taken out, and discards its pending output.
     pub(crate) fn drop_taken(&mut self, conn: &mut Conn) {
         self.close_taken(conn);
-        conn.out = bytes::BytesMut::new();
+        conn.out.clear();
     }
 
     /// Like `drop_taken`, for a connection that is in the table.

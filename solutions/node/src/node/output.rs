@@ -60,10 +60,15 @@ impl Node {
         None
     }
 
-    /// The bytes that are ready to be written to this connection. A client gets none while it blocks the node.
+    /// The next bytes that are ready to be written to this connection. A long output comes in several
+    /// chunks, and [`wants_write`](Node::wants_write) returns the connection again for each. A client gets
+    /// none while it blocks the node.
     pub fn pending(&self, id: ConnId) -> &[u8] {
         let conn = self.conns.get(id).filter(|_| !self.outbox.crashed && !self.blocked.is_blocked_by(id));
-        conn.map_or(&[], |conn| &conn.out[..self.barrier.free_output(conn)])
+        conn.map_or(&[], |conn| {
+            let chunk = conn.out.front();
+            &chunk[..chunk.len().min(self.barrier.free_output(conn))]
+        })
     }
 
     /// Exits without saving or waiting for replicas. The driver may deliver more events before the process
@@ -76,7 +81,7 @@ impl Node {
     /// Checks a connection's limits, and holds or queues its new output.
     pub(super) fn finish(&mut self, conn: &mut Conn) {
         self.check_output(conn);
-        self.conns.check_share(conn, self.config.limit_of_clients());
+        self.conns.count_memory(conn);
         self.hold_output(conn);
         self.outbox.add_writer(conn);
     }

@@ -4,16 +4,18 @@
 //! the slot of its name. A RESP2 subscriber may send only a few commands, because it could not tell messages
 //! from replies. In RESP3, messages have their own push type.
 
+use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use core_types::{Args, Protocol, Reply, Slot};
 use keyspace::{Classes, ErrorReply, Event};
 
 use crate::effect::ConnId;
 use crate::layers::sharding::key_slot;
-use crate::layers::wire::Encoder;
 use crate::node::Node;
 use crate::node::conn::{Conn, Replies, size_of_name};
+use crate::output_buffer::Encoder;
 use crate::reply::ReplyExt;
 use crate::table::help;
 
@@ -26,6 +28,8 @@ pub(crate) enum Space {
 }
 
 impl Space {
+    const ALL: [Space; 3] = [Space::Channel, Space::Pattern, Space::Shard];
+
     const fn words(self) -> (&'static str, &'static str, &'static str) {
         match self {
             Space::Channel => ("subscribe", "unsubscribe", "message"),
@@ -38,9 +42,10 @@ impl Space {
 /// The subscribers of each channel and pattern.
 #[derive(Debug, Default)]
 pub(crate) struct Listeners {
-    by_name: BTreeMap<Subscription, BTreeSet<ConnId>>,
+    /// Indexed by [`Space`].
+    by_name: [BTreeMap<Name, BTreeSet<ConnId>>; 3],
     /// Shard subscriptions that were lost while the subscriber's own command was running.
-    lost: Vec<(ConnId, Subscription)>,
+    lost: Vec<(ConnId, Name)>,
     /// Keyspace events that have not been published yet.
     pub(super) events: Vec<Event>,
 }
@@ -49,81 +54,74 @@ impl Listeners {
     /// `SUBSCRIBE`, `PSUBSCRIBE` and `SSUBSCRIBE`
     pub(super) fn subscribe(&mut self, conn: &mut Conn, space: Space, args: Args<'_>) {
         for name in args.iter().skip(1) {
-            let key: Subscription = (space, Box::from(name));
-            if conn.subscriptions.insert(key.clone()) {
-                conn.names += size_of_name(name);
-                self.by_name.entry(key).or_default().insert(conn.id);
+            let name = Name::from(name);
+            if conn.subscriptions.0[space as usize].insert(Arc::clone(&name)) {
+                conn.names += size_of_name(&name);
+                self.by_name[space as usize].entry(Arc::clone(&name)).or_default().insert(conn.id);
             }
-            let count = count(conn, space);
-            confirm(conn, space.words().0, Some(name), count);
+            confirm(conn, space.words().0, Some(&name), conn.subscriptions.count(space));
         }
     }
 
     /// `UNSUBSCRIBE`, `PUNSUBSCRIBE` and `SUNSUBSCRIBE`
     pub(super) fn unsubscribe(&mut self, conn: &mut Conn, space: Space, args: Args<'_>) {
-        let names: Vec<Box<[u8]>> = if args.len() > 1 {
-            args.iter().skip(1).map(Box::from).collect()
-        } else {
-            conn.subscriptions.iter().filter(|(of, _)| *of == space).map(|(_, name)| name.clone()).collect()
-        };
-        if names.is_empty() {
-            let count = count(conn, space);
-            return confirm(conn, space.words().1, None, count);
+        if args.len() > 1 {
+            return args.iter().skip(1).for_each(|name| self.unsubscribe_from(conn, space, name));
         }
-        for name in names {
-            self.remove_listener(conn, &(space, name.clone()));
-            let count = count(conn, space);
-            confirm(conn, space.words().1, Some(&name), count);
+        if conn.subscriptions.of(space).is_empty() {
+            return confirm(conn, space.words().1, None, conn.subscriptions.count(space));
+        }
+        while let Some(name) = conn.subscriptions.0[space as usize].pop_first() {
+            self.remove_listener(conn, space, &name);
+            confirm(conn, space.words().1, Some(&name), conn.subscriptions.count(space));
         }
     }
 
-    fn remove_listener(&mut self, conn: &mut Conn, key: &Subscription) {
-        if !conn.subscriptions.remove(key) {
-            return;
+    fn unsubscribe_from(&mut self, conn: &mut Conn, space: Space, name: &[u8]) {
+        if let Some(name) = conn.subscriptions.0[space as usize].take(name) {
+            self.remove_listener(conn, space, &name);
         }
-        conn.names -= size_of_name(&key.1);
-        if let Some(ids) = self.by_name.get_mut(key) {
-            ids.remove(&conn.id);
-            if ids.is_empty() {
-                self.by_name.remove(key);
+        confirm(conn, space.words().1, Some(name), conn.subscriptions.count(space));
+    }
+
+    /// Forgets a subscription that has been removed from the connection.
+    fn remove_listener(&mut self, conn: &mut Conn, space: Space, name: &Name) {
+        conn.names -= size_of_name(name);
+        if let Entry::Occupied(mut ids) = self.by_name[space as usize].entry(Arc::clone(name)) {
+            ids.get_mut().remove(&conn.id);
+            if ids.get().is_empty() {
+                ids.remove();
             }
         }
     }
 
     /// Removes all subscriptions of a connection that is closed or reset.
     pub(crate) fn unsubscribe_all(&mut self, conn: &mut Conn) {
-        for key in conn.subscriptions.clone() {
-            self.remove_listener(conn, &key);
+        for (space, name) in std::mem::take(&mut conn.subscriptions).iter() {
+            self.remove_listener(conn, space, name);
         }
     }
 
     /// Applies the unsubscriptions that `drop_channels` had to defer, because `conn` was running a command.
     pub(crate) fn drop_own_channels(&mut self, conn: &mut Conn) {
-        for (id, key) in std::mem::take(&mut self.lost) {
+        for (id, name) in std::mem::take(&mut self.lost) {
             debug_assert_eq!(id, conn.id, "only one connection is away at a time");
-            self.drop_channel(conn, &key);
+            self.unsubscribe_from(conn, Space::Shard, &name);
         }
     }
 
-    fn drop_channel(&mut self, conn: &mut Conn, key: &Subscription) {
-        self.remove_listener(conn, key);
-        let count = count(conn, Space::Shard);
-        confirm(conn, Space::Shard.words().1, Some(&key.1), count);
-    }
-
-    fn channels(&self, space: Space) -> impl Iterator<Item = (&[u8], usize)> {
-        let all = self.by_name.iter().filter(move |((of, _), _)| *of == space);
-        all.map(|((_, name), ids)| (&**name, ids.len()))
+    fn of(&self, space: Space) -> &BTreeMap<Name, BTreeSet<ConnId>> {
+        &self.by_name[space as usize]
     }
 
     /// True if a client has subscribed to this channel by its name.
     pub(super) fn has_subscribers(&self, channel: &[u8]) -> bool {
-        self.by_name.contains_key(&(Space::Channel, channel.into()))
+        self.of(Space::Channel).contains_key(channel)
     }
 
     /// The number of channels of this kind that have subscribers (`INFO stats`).
     pub(crate) fn subscribed_channels(&self, space: Space) -> usize {
-        self.channels(space).count()
+        self.of(space).len()
     }
 
     /// Queues a keyspace event, to be published after the current command.
@@ -132,11 +130,35 @@ impl Listeners {
     }
 }
 
-/// The kind and the name of a channel or pattern.
-pub(crate) type Subscription = (Space, Box<[u8]>);
+/// The name of a channel, or a pattern.
+type Name = Arc<[u8]>;
 
-/// The subscriptions of one connection.
-pub(crate) type Subscriptions = BTreeSet<Subscription>;
+/// The subscriptions of one connection, indexed by [`Space`].
+#[derive(Debug, Default)]
+pub(crate) struct Subscriptions([BTreeSet<Name>; 3]);
+
+impl Subscriptions {
+    #[inline]
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.iter().all(BTreeSet::is_empty)
+    }
+
+    pub(crate) fn of(&self, space: Space) -> &BTreeSet<Name> {
+        &self.0[space as usize]
+    }
+
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (Space, &Name)> {
+        Space::ALL.into_iter().flat_map(|space| self.of(space).iter().map(move |name| (space, name)))
+    }
+
+    /// The count in a confirmation. As in Redis, shard channels are counted separately.
+    fn count(&self, space: Space) -> usize {
+        match space {
+            Space::Channel | Space::Pattern => self.of(Space::Channel).len() + self.of(Space::Pattern).len(),
+            Space::Shard => self.of(Space::Shard).len(),
+        }
+    }
+}
 
 impl Node {
     /// Delivers a message and returns the number of receivers. `publisher` is passed separately because it is
@@ -148,15 +170,14 @@ impl Node {
         message: &[u8],
         publisher: Option<&mut Conn>,
     ) -> usize {
-        let mut deliveries: Vec<(ConnId, Option<Box<[u8]>>)> = Vec::new();
-        if let Some(ids) = self.listeners.by_name.get(&(space, Box::from(channel))) {
+        let mut deliveries: Vec<(ConnId, Option<Name>)> = Vec::new();
+        if let Some(ids) = self.listeners.of(space).get(channel) {
             deliveries.extend(ids.iter().map(|id| (*id, None)));
         }
         if space == Space::Channel {
-            let patterns = (Space::Pattern, Box::default())..(Space::Shard, Box::default());
-            for ((_, pattern), ids) in self.listeners.by_name.range(patterns) {
+            for (pattern, ids) in self.listeners.of(Space::Pattern) {
                 if keyspace::matches(pattern, channel) {
-                    deliveries.extend(ids.iter().map(|id| (*id, Some(pattern.clone()))));
+                    deliveries.extend(ids.iter().map(|id| (*id, Some(Arc::clone(pattern)))));
                 }
             }
         }
@@ -199,26 +220,21 @@ impl Node {
 
     /// Unsubscribes all clients from the shard channels of slots that this node no longer serves.
     pub(crate) fn drop_channels(&mut self, gone: impl Fn(Slot) -> bool) {
-        let shard = (Space::Shard, Box::default())..;
-        let names = self.listeners.by_name.range(shard);
-        let mut subscribers: Vec<_> = names
-            .filter(|((_, name), _)| gone(key_slot(name)))
-            .flat_map(|(key, ids)| ids.iter().map(|id| (*id, key.clone())))
+        let mut subscribers: Vec<_> = (self.listeners.of(Space::Shard).iter())
+            .filter(|(name, _)| gone(key_slot(name)))
+            .flat_map(|(name, ids)| ids.iter().map(|id| (*id, Arc::clone(name))))
             .collect();
         // Notify in slot order, as Redis does.
-        subscribers.sort_by_key(|(_, (_, name))| key_slot(name));
-        for (id, key) in subscribers {
-            if self.with_conn(id, |node, conn| node.listeners.drop_channel(conn, &key)).is_none() {
+        subscribers.sort_by_cached_key(|(_, name)| key_slot(name));
+        for (id, name) in subscribers {
+            let unsubscribe =
+                |node: &mut Node, conn: &mut Conn| node.listeners.unsubscribe_from(conn, Space::Shard, &name);
+            if self.with_conn(id, unsubscribe).is_none() {
                 // The client whose command is running is notified together with its reply.
-                self.listeners.lost.push((id, key));
+                self.listeners.lost.push((id, name));
             }
         }
     }
-}
-
-/// The connection's subscription count. As in Redis, shard channels are counted separately.
-fn count(conn: &Conn, space: Space) -> usize {
-    conn.subscriptions.iter().filter(|(of, _)| (*of == Space::Shard) == (space == Space::Shard)).count()
 }
 
 /// Writes a push message with `parts` elements. It is sent even if the client has turned replies off.
@@ -311,8 +327,7 @@ pub(crate) fn pubsub(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
         (b"channels" | b"shardchannels", _) => {
             let space = if sub[0] == b's' { Space::Shard } else { Space::Channel };
             let fits = |name: &[u8]| args.get(2).is_none_or(|pattern| keyspace::matches(pattern, name));
-            let names: Vec<&[u8]> =
-                node.listeners.channels(space).map(|(name, _)| name).filter(|name| fits(name)).collect();
+            let names: Vec<&Name> = node.listeners.of(space).keys().filter(|name| fits(name)).collect();
             conn.encoder().list(&names);
         }
         (b"numsub" | b"shardnumsub", _) => {
@@ -320,7 +335,7 @@ pub(crate) fn pubsub(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
             let mut reply = conn.encoder();
             reply.array((args.len() - 2) * 2);
             for name in args.iter().skip(2) {
-                let subscribers = node.listeners.by_name.get(&(space, Box::from(name)));
+                let subscribers = node.listeners.of(space).get(name);
                 reply.bulk(name);
                 reply.integer(subscribers.map_or(0, BTreeSet::len) as i64);
             }

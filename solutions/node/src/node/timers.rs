@@ -56,7 +56,6 @@ impl Node {
         if cron {
             self.look_for_work();
             self.persistence_cron();
-            self.evict_clients();
             self.update_oom_score();
             self.cluster_cron();
             self.close_migrate_sockets(self.migrations.expired_sockets(now), Ended::Closed);
@@ -83,7 +82,6 @@ impl Node {
     fn tick_as_sentinel(&mut self) {
         let (cron, second) = self.timers.take_due(self.now);
         if cron {
-            self.evict_clients();
             self.update_oom_score();
             self.stats.sample(self.now);
             self.resource_usage.sample_memory();

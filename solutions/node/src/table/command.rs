@@ -4,7 +4,7 @@ use core_types::{Args, Reply};
 use keyspace::CommandSpec;
 
 use super::{Names, categories, docs, help};
-use crate::layers::wire::Encoder;
+use crate::output_buffer::Encoder;
 use crate::reply::ReplyExt;
 
 /// `COMMAND [COUNT | LIST | INFO name … | DOCS name … | GETKEYS command …]`: the table itself.

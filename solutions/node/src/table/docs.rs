@@ -7,7 +7,7 @@ use keyspace::CommandSpec;
 
 use super::docs_parser::{self, Argument};
 use super::{Call, Names};
-use crate::layers::wire::Encoder;
+use crate::output_buffer::Encoder;
 use crate::reply::ReplyExt;
 
 /// Writes the key specifications, which clients use for routing. They cover keys at fixed positions, and both

@@ -3,7 +3,7 @@
 
 use core_types::Reply;
 
-use crate::layers::wire::Encoder;
+use crate::output_buffer::Encoder;
 
 /// Replies to `… HELP` with the section for the command `family`, which must be in upper case.
 pub(crate) fn answer(reply: &mut Encoder<'_>, family: &str) {

@@ -94,8 +94,11 @@ impl NodeHost {
     }
 
     pub(super) fn take_reply(&mut self, now: Millis, id: ConnId) -> Vec<u8> {
-        let reply = self.node.pending(id).to_vec();
-        self.node.sent(now, id, reply.len());
+        let mut reply = Vec::new();
+        while let chunk @ [_, ..] = self.node.pending(id) {
+            reply.extend_from_slice(chunk);
+            self.node.sent(now, id, chunk.len());
+        }
         reply
     }
 

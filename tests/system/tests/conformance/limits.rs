@@ -38,6 +38,47 @@ fn a_normal_client_over_the_hard_limit_is_closed_at_once() {
 }
 
 #[test]
+fn an_output_limit_holds_while_one_reply_is_built() {
+    let mget = format!("MGET{}\r\n", " big".repeat(500));
+    let limits = [("client-output-buffer-limit", "normal 8mb 0 0"), ("maxmemory-clients", "8mb")];
+    for (name, value) in limits {
+        for command in [&mget, &format!("MULTI\r\n{mget}EXEC\r\n"), "SORT list BY nosort GET big*\r\n"] {
+            let server = Server::start(system::Kind::Ours, &[]);
+            store(&server, "big", MIB);
+            server.client().call(&[["RPUSH", "list"].as_slice(), &[""; 500]].concat());
+            server.configure(name, value);
+            let mut greedy = server.client();
+            greedy.send(command.as_bytes()).expect("the server reads");
+            assert!(greedy.read_to_end().len() < 8 * MIB, "{name}: {command:.20}");
+            #[cfg(target_os = "linux")]
+            {
+                let status =
+                    std::fs::read_to_string(format!("/proc/{}/status", server.pid())).expect("a process");
+                let peak =
+                    status.lines().find_map(|line| line.strip_prefix("VmHWM:")?.trim().strip_suffix(" kB"));
+                let peak: usize = peak.expect("a peak").parse().expect("a number");
+                assert!(peak < 100 * 1024, "{name}: {command:.20} took {peak} kB");
+            }
+        }
+    }
+}
+
+/// As redis-py does. The requests and the replies each exceed what the sockets can buffer.
+#[test]
+fn a_client_may_write_a_whole_pipeline_before_it_reads() {
+    const COMMANDS: usize = 64;
+    for kind in both() {
+        let server = Server::start(kind, &[]);
+        let (mut client, value) = (server.client(), vec![b'x'; MIB]);
+        (0..COMMANDS)
+            .for_each(|_| client.send_command(&[b"ECHO".as_slice(), &value]).expect("the server reads"));
+        for _ in 0..COMMANDS {
+            assert!(client.next_reply().expect("a reply").as_bytes() == Some(&value[..]), "{kind:?}");
+        }
+    }
+}
+
+#[test]
 fn a_subscriber_over_the_hard_limit_is_closed_while_others_stay_connected() {
     for kind in both() {
         let server = Server::start(kind, &[]);

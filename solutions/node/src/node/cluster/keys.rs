@@ -4,8 +4,8 @@ use core_types::{Args, ArgsBuf, Reply, Slot};
 use keyspace::{ErrorReply, Keyspace};
 
 use crate::cluster::integer_at;
-use crate::layers::wire::Encoder;
 use crate::node::Node;
+use crate::output_buffer::Encoder;
 
 /// `CLUSTER COUNTKEYSINSLOT slot`
 pub(super) fn count(keyspace: &Keyspace, args: Args<'_>) -> Result<i64, ErrorReply> {

@@ -267,7 +267,8 @@ impl Node {
             return self.barrier.hold_from(conn, conn.sent + begin as u64, Change(record, change));
         }
         // `SAVECONFIG` replies with an error if the file cannot be written.
-        let answer = conn.out.split_off(begin);
+        let answer = conn.out.at(begin).into();
+        conn.out.truncate(begin);
         self.block_node(conn);
         self.answer_when_durable(conn.id, answer, Change(Record::NodesOnDisk, change));
     }

@@ -138,7 +138,7 @@ impl Conn {
     pub(crate) fn update_routing_flags(&mut self, call: Option<Call>) {
         let name = call.map_or("", |call| call.spec.name);
         let in_transaction = self.transaction.is_some();
-        let failed = self.out.last().is_none();
+        let failed = self.out.is_empty();
         let dealt = match () {
             () if in_transaction || failed => LastCommand::Other,
             () if name == "asking" => LastCommand::Asking,
@@ -181,7 +181,7 @@ impl Node {
         }
         let begin = conn.out.len();
         conn.encoder().error(text);
-        self.stats.count_error(&conn.out[begin + 1..]);
+        conn.out.error_at(begin).into_iter().for_each(|error| self.stats.count_error(error));
     }
 
     /// Records the slots of the keys that a client blocks on.

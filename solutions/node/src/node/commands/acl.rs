@@ -76,9 +76,8 @@ fn set_user(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     conn.encoder().simple("OK");
     // Disconnect clients that subscribe to channels they may no longer access.
     let has_forbidden_channel = |other: &Conn| {
-        let is_forbidden =
-            |(space, channel): &(Space, Box<[u8]>)| !user.may_subscribe(channel, *space == Space::Pattern);
-        other.user == id && other.subscriptions.iter().any(is_forbidden)
+        let may_subscribe = |space, name: &[u8]| user.may_subscribe(name, space == Space::Pattern);
+        other.user == id && !other.subscriptions.iter().all(|(space, name)| may_subscribe(space, name))
     };
     end_connections(node, conn, has_forbidden_channel);
 }

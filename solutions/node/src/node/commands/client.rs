@@ -1,5 +1,7 @@
 //! The `CLIENT` command: inspecting and controlling connections.
 
+use std::collections::BTreeSet;
+
 use core_types::{Args, Millis, Protocol, Reply};
 use keyspace::ErrorReply;
 
@@ -92,7 +94,7 @@ fn list(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
             Err(text) => return conn.encoder().error(&text),
         }
     } else if args.is(2, "id") && args.len() > 3 {
-        let ids: Option<Vec<i64>> = args.iter().skip(3).map(parse_integer).collect();
+        let ids: Option<BTreeSet<i64>> = args.iter().skip(3).map(parse_integer).collect();
         match ids {
             Some(ids) => Box::new(move |conn| ids.contains(&(conn.client_id as i64))),
             None => return conn.encoder().error("ERR Invalid client ID"),
@@ -300,7 +302,7 @@ const STATIC_REPLY_BUFFER_BYTES: usize = 16 * 1024;
 fn describe_with(node: &Node, conn: &Conn, query: usize) -> String {
     let now = node.now;
     use crate::node::pubsub::Space::{Channel, Pattern, Shard};
-    let listens = |space| conn.subscriptions.iter().filter(|(of, _)| *of == space).count();
+    let listens = |space| conn.subscriptions.of(space).len();
     let multi = conn.transaction.as_ref().map_or(-1, |queued| queued.len() as i64);
     let out = conn.out.len();
     // As in Redis, the parsed arguments of an incomplete command do not count as query buffer.

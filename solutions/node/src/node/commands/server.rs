@@ -68,8 +68,6 @@ fn config_set(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
             node.config.apply_to(&mut node.keyspace);
             node.diagnostics.slowlog.entries.truncate(node.config.slowlog_max_len);
             node.evict(false);
-            // A lower `maxmemory-clients` evicts clients only after this reply.
-            node.conns.crowded = true;
             conn.encoder().simple("OK");
         }
         Err(text) => conn.encoder().error(&text),

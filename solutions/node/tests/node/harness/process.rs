@@ -194,10 +194,15 @@ impl Process {
 
     /// Reads a client's pending replies.
     pub(crate) fn take(&mut self, client: ConnId) -> String {
-        let pending = self.node.pending(client);
-        let (text, length) = (String::from_utf8_lossy(pending).into_owned(), pending.len());
-        self.node.sent(self.now, client, length);
-        text
+        let mut bytes = Vec::new();
+        loop {
+            let length = self.node.pending(client).len();
+            bytes.extend_from_slice(self.node.pending(client));
+            self.node.sent(self.now, client, length);
+            if self.node.pending(client).is_empty() {
+                return String::from_utf8_lossy(&bytes).into_owned();
+            }
+        }
     }
 
     /// Sends commands, and returns the replies that are available before any disk operation runs.
