@@ -3,12 +3,6 @@
 //! A blocking command that finds no element returns a [`Wait`](crate::Wait). It is run again when one of its
 //! keys is ready, so it keeps no state. It is propagated in its non-blocking form, because a replica must
 //! never block.
-//!
-//! # Differences from Redis
-//! - If several lists of a blocked client become ready at once, the client is served from the first in its
-//!   argument list. Redis uses the list that became ready first.
-//! - If one of a blocked client's keys now holds another type, the client gets a `WRONGTYPE` error. Redis
-//!   checks only the key that is ready.
 
 use core_types::Args;
 

@@ -13,9 +13,12 @@ impl Node {
     pub fn accept(&mut self, now: Millis, peer: Peer) -> ConnId {
         self.now = now;
         self.stats.connections_received += 1;
-        let full = self.conns.len() - self.cluster_host.bus.open >= self.config.maxclients;
+        // Bus links count too, as in Redis, because `maxclients` keeps files free for snapshots.
+        let full = self.conns.len() >= self.config.maxclients;
         let id = self.conns.open(peer.addr, peer.local_addr, now);
-        let refusal = if full {
+        let refusal = if full && self.cluster.is_some() {
+            Some("-ERR max number of clients + cluster connections reached\r\n")
+        } else if full {
             Some("-ERR max number of clients reached\r\n")
         } else if self.config.protected_mode && self.acl.needs_no_password() && !peer.loopback {
             Some(PROTECTED)
