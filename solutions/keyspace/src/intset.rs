@@ -25,6 +25,20 @@ impl IntSet {
         IntSet { bytes: Box::new([WIDTHS[0] as u8]) }
     }
 
+    /// The set of these numbers, or `None` if one of them is repeated.
+    pub(crate) fn of_distinct(mut numbers: Vec<i64>) -> Option<IntSet> {
+        numbers.sort_unstable();
+        let width = numbers.iter().map(|number| width_of(*number)).max().unwrap_or(WIDTHS[0]);
+        numbers.is_sorted_by(|a, b| a < b).then(|| IntSet::of_sorted(numbers.into_iter(), width))
+    }
+
+    fn of_sorted(numbers: impl ExactSizeIterator<Item = i64>, width: usize) -> IntSet {
+        let mut bytes = Vec::with_capacity(HEAD + numbers.len() * width);
+        bytes.push(width as u8);
+        numbers.for_each(|number| bytes.extend_from_slice(&number.to_le_bytes()[..width]));
+        IntSet { bytes: bytes.into_boxed_slice() }
+    }
+
     #[inline]
     fn width(&self) -> usize {
         usize::from(self.bytes[0])
@@ -82,7 +96,7 @@ impl IntSet {
         let Err(index) = self.search(number) else { return false };
         let needed = width_of(number);
         if needed > self.width() {
-            self.widen(needed);
+            *self = IntSet::of_sorted(self.iter(), needed);
         }
         let width = self.width();
         let at = HEAD + index * width;
@@ -105,13 +119,6 @@ impl IntSet {
         bytes.drain(at..at + width);
         self.bytes = bytes.into_boxed_slice();
         true
-    }
-
-    fn widen(&mut self, width: usize) {
-        let mut bytes = Vec::with_capacity(HEAD + self.len() * width);
-        bytes.push(width as u8);
-        self.iter().for_each(|number| bytes.extend_from_slice(&number.to_le_bytes()[..width]));
-        self.bytes = bytes.into_boxed_slice();
     }
 }
 

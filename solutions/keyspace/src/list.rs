@@ -113,12 +113,27 @@ impl List {
 
     /// True if `node` stays within its limit after adding `elements` elements with a total size of `bytes`.
     fn fits(&self, node: &Packed, elements: usize, bytes: usize) -> bool {
-        let size = node.size() + bytes;
+        self.node_may_hold(node.len() + elements, node.size() + bytes)
+    }
+
+    /// True if a node may have `len` elements and `size` bytes.
+    #[inline]
+    pub(crate) fn node_may_hold(&self, len: usize, size: usize) -> bool {
         match self.fill {
-            fill @ 1.. => node.len() + elements <= fill as usize && size <= SAFE_SIZE,
+            fill @ 1.. => len <= fill as usize && size <= SAFE_SIZE,
             // -1 is 4 KiB, and each further step doubles that.
             fill => size <= 4096 << (-1 - fill).clamp(0, 4),
         }
+    }
+
+    /// Adds a node, which must not be empty, at the back.
+    pub(crate) fn push_node(&mut self, node: Packed) {
+        self.len += node.len();
+        if self.nodes.is_empty() {
+            // Most lists have only one node.
+            self.nodes.reserve_exact(1);
+        }
+        self.nodes.push_back(Node::Owned(node));
     }
 
     /// Adds an element at an end.

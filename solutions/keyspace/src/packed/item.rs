@@ -135,9 +135,7 @@ pub(super) fn tail_width(size: usize) -> usize {
 
 /// Reads up to eight little-endian bytes as an unsigned integer.
 fn unsigned(bytes: &[u8]) -> u64 {
-    let mut whole = [0; 8];
-    whole[..bytes.len()].copy_from_slice(bytes);
-    u64::from_le_bytes(whole)
+    bytes.iter().rev().fold(0, |number, byte| number << 8 | u64::from(*byte))
 }
 
 /// The element at `at`, and how many bytes its head and body take.

@@ -1,10 +1,12 @@
 mod item;
+mod run;
 
 use std::fmt;
 
 use crate::number::parse_i64;
 pub use item::Item;
 use item::{read, size_before, tail_width};
+pub(crate) use run::Run;
 
 /// A sequence of strings and integers in one allocation: a small hash or sorted set, or a list node.
 ///
@@ -304,9 +306,9 @@ impl fmt::Debug for Packed {
 
 impl<'a> FromIterator<Item<'a>> for Packed {
     fn from_iter<I: IntoIterator<Item = Item<'a>>>(items: I) -> Packed {
-        let mut packed = Packed::new();
-        items.into_iter().for_each(|item| packed.push_back(item));
-        packed
+        let mut run = Run::new();
+        items.into_iter().for_each(|item| run.push(item));
+        run.take()
     }
 }
 

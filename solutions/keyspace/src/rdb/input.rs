@@ -1,8 +1,10 @@
+use std::ops::Range;
+
 use super::RdbErrorKind;
 use super::crc64::Crc64;
 use super::lzf;
 use crate::score::parse_score;
-use crate::{Str, parse_i64};
+use crate::{Item, Str, parse_i64};
 
 /// Buffers the bytes of an RDB file, and reads lengths, numbers and strings from them.
 ///
@@ -26,6 +28,14 @@ struct Partial {
     missing: usize,
     /// The uncompressed length, if the string is compressed.
     original: Option<usize>,
+}
+
+/// A complete string.
+enum Text {
+    /// A part of `pending`.
+    Buffered(Range<usize>),
+    Owned(Vec<u8>),
+    Int(i64),
 }
 
 /// A length, or the special encoding of the string that follows.
@@ -122,13 +132,39 @@ impl Input {
         Ok(Some(value))
     }
 
+    /// Like [`string`](Input::string), but lends the string to `read`. It is not copied if all of it has
+    /// arrived.
+    #[inline]
+    pub(super) fn with_item<T>(&mut self, read: impl FnOnce(Item<'_>) -> T) -> Read<T> {
+        let string = self.buffered_or_owned()?;
+        Ok(string.map(|string| match &string {
+            Text::Buffered(range) => read(Item::new(&self.pending[range.clone()])),
+            Text::Owned(bytes) => read(Item::new(bytes)),
+            Text::Int(number) => read(Item::Int(*number)),
+        }))
+    }
+
     /// Reads a string in any of its encodings.
     pub(super) fn string(&mut self) -> Read<Str> {
+        let string = self.buffered_or_owned()?;
+        Ok(string.map(|string| match string {
+            Text::Buffered(range) => Str::new(&self.pending[range]),
+            Text::Owned(bytes) => parse_i64(&bytes).map_or(Str::Bytes(bytes), Str::Int),
+            Text::Int(number) => Str::Int(number),
+        }))
+    }
+
+    #[inline]
+    fn buffered_or_owned(&mut self) -> Read<Text> {
         if self.string.is_none()
-            && let Some(number) = self.string_header()?
+            && let Some(text) = self.string_header()?
         {
-            return Ok(Some(Str::Int(number)));
+            return Ok(Some(text));
         }
+        self.continue_string()
+    }
+
+    fn continue_string(&mut self) -> Read<Text> {
         let Some(partial) = &mut self.string else { return Ok(None) };
         let count = partial.missing.min(self.pending.len() - self.at);
         partial.bytes.extend_from_slice(&self.pending[self.at..self.at + count]);
@@ -139,24 +175,27 @@ impl Input {
             return Ok(None);
         }
         let partial = self.string.take().expect("it has just been filled");
-        let bytes = match partial.original {
+        let mut bytes = match partial.original {
             Some(length) => lzf::decompress(&partial.bytes, length).map_err(RdbErrorKind::Compression)?,
             None => partial.bytes,
         };
-        Ok(Some(match parse_i64(&bytes) {
-            Some(number) => Str::Int(number),
-            None => Str::Bytes(bytes),
-        }))
+        bytes.shrink_to_fit();
+        Ok(Some(Text::Owned(bytes)))
     }
 
-    /// Reads the header of a string. An integer-encoded string is returned immediately. For any other string,
-    /// this method sets `self.string` once the header is complete.
-    fn string_header(&mut self) -> Read<i64> {
+    /// Reads the header of a string. An integer, or a plain string that has fully arrived, is returned
+    /// immediately. For any other string, this method sets `self.string` once the header is complete.
+    #[inline]
+    fn string_header(&mut self) -> Read<Text> {
         let Some((length, size)) = peek_length(self.rest())? else { return Ok(None) };
         let body = &self.rest()[size..];
         match length {
             Length::Plain(length) => {
                 let missing = self.check(length)?;
+                if missing <= body.len() {
+                    self.skip(size + missing);
+                    return Ok(Some(Text::Buffered(self.at - missing..self.at)));
+                }
                 self.skip(size);
                 self.string = Some(Partial { bytes: Vec::new(), missing, original: None });
             }
@@ -176,7 +215,7 @@ impl Input {
                 };
                 let Some((number, width)) = number else { return Ok(None) };
                 self.skip(size + width);
-                return Ok(Some(number));
+                return Ok(Some(Text::Int(number)));
             }
         }
         Ok(None)

@@ -34,6 +34,7 @@
 //! - A file is refused if it has a function library in the format of Redis 7.0's release candidates, which
 //!   Redis 7.0 converts, or a module's optional metadata for a key, which Redis 8.6 drops.
 
+mod collection;
 mod crc64;
 mod dump;
 mod input;

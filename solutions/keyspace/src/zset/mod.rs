@@ -7,7 +7,7 @@ use std::cmp::Ordering;
 use core_types::format_double;
 
 use crate::keyspace::Compact;
-use crate::packed::{At, Item, Packed};
+use crate::packed::{At, Item, Packed, Run};
 use crate::value::Digits;
 pub(crate) use tree::Node;
 pub use tree::Tree;
@@ -69,7 +69,7 @@ impl Zset {
         Zset::Large(Box::new(Tree::new(seed)))
     }
 
-    /// Converts to the compact encoding if the set fits. This is only for computed or loaded sets: a set that
+    /// Converts to the compact encoding if the set fits. This is only for computed sets: a set that
     /// shrinks member by member stays a tree.
     pub(crate) fn shrink(self, compact: &Compact) -> Zset {
         let Zset::Large(tree) = &self else { return self };
@@ -78,12 +78,20 @@ impl Zset {
         if !fits {
             return self;
         }
-        let mut packed = Packed::new();
-        for (member, score) in tree.walk(0, false) {
-            packed.push_back(Item::new(member));
-            packed.push_back(pack(score, &mut [0; 9]));
+        Zset::small(tree.walk(0, false).map(|(member, score)| (Item::new(member), score)).collect())
+    }
+
+    /// The compact encoding of these distinct members, which may be in any order.
+    pub(crate) fn small(mut members: Vec<(Item<'_>, f64)>) -> Zset {
+        let (mut one, mut two) = (Digits::default(), Digits::default());
+        members
+            .sort_unstable_by(|a, b| compare((a.1, a.0.as_bytes(&mut one)), (b.1, b.0.as_bytes(&mut two))));
+        let mut run = Run::new();
+        for (member, score) in members {
+            run.push(member);
+            run.push(pack(score, &mut [0; 9]));
         }
-        Zset::Small(packed)
+        Zset::Small(run.take())
     }
 
     /// How many members there are.
