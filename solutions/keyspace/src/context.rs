@@ -1,8 +1,9 @@
 use std::borrow::Cow;
 
+use bytes::Bytes;
 use core_types::{Args, ArgsBuf, ExpiredKey, Millis, Protocol, Reply};
 
-use crate::{Classes, Event, Keyspace, Value, WrongType, errors};
+use crate::{Classes, Event, Keyspace, Str, Value, WrongType, errors, parse_i64};
 
 /// The context in which a command runs: the data, the time, and its outputs.
 pub struct Ctx<'a> {
@@ -58,6 +59,9 @@ pub struct Effects {
     pub ready: Vec<(usize, Box<[u8]>)>,
     /// The event classes to record. Set by the caller, and not reset by [`clear`](Effects::clear).
     pub wanted: Classes,
+    /// The buffer of a large command. A string that fills most of it is stored without a copy. Set by the
+    /// caller, and not reset by [`clear`](Effects::clear).
+    pub received: Option<Bytes>,
     /// The keyspace events of the `wanted` classes, in order.
     pub events: Vec<Event>,
     /// Databases that were flushed or swapped. Any of their keys may have changed without an event.
@@ -98,7 +102,15 @@ impl TimeoutReply {
 }
 
 impl Effects {
-    /// Resets the effects for the next command. Keeps `wanted` and the allocations.
+    /// `text` as a part of [`received`](Effects::received), if it fills at least seven eighths of that.
+    #[inline]
+    pub(crate) fn keep_received(&self, text: &[u8]) -> Option<Str> {
+        let buffer = self.received.as_ref()?;
+        let fills = text.len() >= buffer.len() / 8 * 7 && buffer.as_ptr_range().contains(&text.as_ptr());
+        (fills && parse_i64(text).is_none()).then(|| Str::Received(Box::new(buffer.slice_ref(text))))
+    }
+
+    /// Resets the effects for the next command. Keeps `wanted`, `received` and the allocations.
     pub fn clear(&mut self) {
         self.dirty = 0;
         self.before.clear();

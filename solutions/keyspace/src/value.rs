@@ -1,5 +1,6 @@
 use std::ops::Range;
 
+use bytes::Bytes;
 use core_types::Millis;
 
 use crate::copy_on_write_bytes::{BytesView, SharedBytes};
@@ -38,7 +39,7 @@ impl Value {
         match self {
             Value::String(Str::Int(_)) => 0,
             Value::String(Str::Bytes(bytes)) => bytes.capacity(),
-            Value::String(Str::Shared(shared)) => shared.as_slice().len(),
+            Value::String(large @ (Str::Shared(_) | Str::Received(_))) => large.len(),
             Value::List(list) => list.memory(samples),
             Value::Hash(hash) => hash.memory(samples),
             Value::Set(set) => set.memory(samples),
@@ -157,6 +158,8 @@ pub enum Str {
     Bytes(Vec<u8>),
     /// A large string that was shared with a snapshot.
     Shared(Box<SharedBytes>),
+    /// A large string that is still in the buffer in which it arrived.
+    Received(Box<Bytes>),
 }
 
 impl Str {
@@ -189,6 +192,7 @@ impl Str {
             Str::Int(number) => digits.0.format(*number).as_bytes(),
             Str::Bytes(bytes) => bytes,
             Str::Shared(shared) => shared.as_slice(),
+            Str::Received(bytes) => bytes,
         }
     }
 
@@ -198,6 +202,7 @@ impl Str {
         match self {
             Str::Int(_) => *self = Str::Bytes(self.to_vec()),
             Str::Shared(shared) => *self = Str::Bytes(shared.take()),
+            Str::Received(bytes) => *self = Str::Bytes(std::mem::take(&mut **bytes).into()),
             Str::Bytes(_) => {}
         }
         let Str::Bytes(bytes) = self else { unreachable!("it has just become bytes") };
@@ -211,7 +216,7 @@ impl Str {
         match self {
             Str::Bytes(bytes) => change(bytes),
             Str::Shared(shared) => shared.edit(range, change),
-            Str::Int(_) => change(self.make_bytes()),
+            Str::Int(_) | Str::Received(_) => change(self.make_bytes()),
         }
     }
 
@@ -243,6 +248,7 @@ impl Str {
             Str::Int(number) => Some(*number),
             Str::Bytes(bytes) => crate::number::parse_i64(bytes),
             Str::Shared(shared) => crate::number::parse_i64(shared.as_slice()),
+            Str::Received(_) => None,
         }
     }
 }

@@ -286,6 +286,8 @@ pub struct Config {
     pub users: Vec<Vec<Vec<u8>>>,
     /// The `user` lines of included files. A later line of the main file replaces one in `users`.
     pub included_users: Vec<Vec<Vec<u8>>>,
+    /// The value of `--requirepass`, which overrides the file at the next start too. Empty for no password.
+    pub requirepass_flag: Option<String>,
     /// The directives that included files set.
     pub included: Vec<&'static str>,
     /// The contents of the ACL file at startup.
@@ -433,6 +435,7 @@ impl Default for Config {
             aof_load_truncated: true,
             users: Vec::new(),
             included_users: Vec::new(),
+            requirepass_flag: None,
             included: Vec::new(),
             users_file: None,
             aclfile: String::new(),

@@ -54,6 +54,7 @@ mod acl;
 mod address;
 mod bus_node;
 mod cluster;
+mod command_buffer;
 pub mod config;
 mod digest;
 mod effect;

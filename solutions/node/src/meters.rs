@@ -23,6 +23,11 @@ pub trait Meters {
         0
     }
 
+    /// The name of the memory allocator.
+    fn allocator(&self) -> &'static str {
+        "libc"
+    }
+
     /// Whether the file at this path exists and is executable.
     fn may_run(&self, _path: &str) -> bool {
         true

@@ -4,10 +4,80 @@
 //!   kilobytes are needed, which cost 20 % more memory for a million small keys.
 //! - Memory freed by a large deletion is returned to the OS. The allocator purges free memory only when it is
 //!   called, and a server may be idle after a flush.
+//! - Large blocks come from the system's allocator, which grows them by remapping their pages. mimalloc would
+//!   copy a growing buffer at each doubling, and keep the old blocks for a while.
 
-// Only a release build allocates with it, so cargo would warn in a debug build that it is unused.
 #[cfg(feature = "mimalloc")]
-use mimalloc as _;
+pub use by_size::BySize;
+
+#[cfg(feature = "mimalloc")]
+mod by_size {
+    use std::alloc::{GlobalAlloc, Layout, System};
+
+    use mimalloc::MiMalloc;
+
+    /// The size from which a block comes from the system's allocator, in bytes.
+    const LARGE: usize = 1 << 20;
+
+    /// The allocator of release builds: mimalloc for small blocks, and the system's for large ones.
+    #[derive(Debug)]
+    pub struct BySize;
+
+    #[expect(unsafe_code, reason = "an allocator can be written in no other way")]
+    // SAFETY: a caller names a block's current size in each call, so the block returns to the allocator that
+    // it came from. Each method's contract is passed on unchanged.
+    unsafe impl GlobalAlloc for BySize {
+        #[inline]
+        unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
+            // SAFETY: see above.
+            unsafe { if layout.size() < LARGE { MiMalloc.alloc(layout) } else { System.alloc(layout) } }
+        }
+
+        #[inline]
+        unsafe fn alloc_zeroed(&self, layout: Layout) -> *mut u8 {
+            // SAFETY: see above.
+            unsafe {
+                if layout.size() < LARGE {
+                    MiMalloc.alloc_zeroed(layout)
+                } else {
+                    System.alloc_zeroed(layout)
+                }
+            }
+        }
+
+        #[inline]
+        unsafe fn dealloc(&self, ptr: *mut u8, layout: Layout) {
+            // SAFETY: see above.
+            unsafe {
+                if layout.size() < LARGE {
+                    MiMalloc.dealloc(ptr, layout)
+                } else {
+                    System.dealloc(ptr, layout)
+                }
+            }
+        }
+
+        #[inline]
+        unsafe fn realloc(&self, ptr: *mut u8, layout: Layout, size: usize) -> *mut u8 {
+            // SAFETY: see above. The contract also makes the new layout valid, and two live blocks do not
+            // overlap.
+            unsafe {
+                match (layout.size() < LARGE, size < LARGE) {
+                    (true, true) => MiMalloc.realloc(ptr, layout, size),
+                    (false, false) => System.realloc(ptr, layout, size),
+                    _ => {
+                        let new = self.alloc(Layout::from_size_align_unchecked(size, layout.align()));
+                        if !new.is_null() {
+                            ptr.copy_to_nonoverlapping(new, layout.size().min(size));
+                            self.dealloc(ptr, layout);
+                        }
+                        new
+                    }
+                }
+            }
+        }
+    }
+}
 
 /// Disables transparent huge pages for this process.
 #[cfg(target_os = "linux")]

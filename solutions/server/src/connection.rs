@@ -6,6 +6,7 @@ use std::net::{IpAddr, SocketAddr};
 use std::pin::Pin;
 use std::rc::Rc;
 use std::task::{Context, Poll, ready};
+use std::time::Duration;
 
 use core_types::{Endpoint, Millis};
 use node::{ConnId, ConnectError};
@@ -19,6 +20,9 @@ use crate::{clock, reason};
 /// How many consecutive writes a connection may do before it yields to other tasks.
 const MAX_CONSECUTIVE_WRITES: usize = 16;
 
+/// How long the peer of a connection that we close may read none of the remaining output.
+const LINGER: Duration = Duration::from_secs(60);
+
 pub(crate) struct Connection {
     driver: Rc<Driver>,
     socket: Reader,
@@ -28,6 +32,8 @@ pub(crate) struct Connection {
     now: Option<Millis>,
     /// The node considers the connection closed. The socket stays open only because the peer is partitioned.
     is_held: bool,
+    /// The client has shut down its sending side, but may still read.
+    input_ended: bool,
     linger: Linger,
 }
 
@@ -44,7 +50,16 @@ enum Output {
 impl Connection {
     pub(crate) fn new(driver: Rc<Driver>, stream: Socket, id: ConnId, state: Rc<ConnState>) -> Connection {
         let socket = state.attach(stream);
-        Connection { driver, socket, id, state, now: None, is_held: false, linger: Linger::default() }
+        Connection {
+            driver,
+            socket,
+            id,
+            state,
+            now: None,
+            is_held: false,
+            input_ended: false,
+            linger: Linger::default(),
+        }
     }
 
     /// Feeds input to the node until the socket is drained. The driver does the writing, except for output
@@ -77,7 +92,7 @@ impl Connection {
                     Output::More => return yield_turn(cx),
                 }
             }
-            if !self.driver.node.borrow().accepts_input(self.id) {
+            if self.input_ended || !self.driver.node.borrow().accepts_input(self.id) {
                 self.state.paused.set(true);
                 return Poll::Pending;
             }
@@ -91,7 +106,14 @@ impl Connection {
     fn read(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<bool>> {
         let driver = &self.driver;
         let mut scratch = driver.scratch.borrow_mut();
-        let length = ready!(self.socket.poll_read(cx, &mut scratch))?;
+        let length = match ready!(self.socket.poll_read(cx, &mut scratch)) {
+            Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => {
+                self.input_ended = driver.node.borrow_mut().end_of_input(clock::now(), self.id);
+                driver.settle();
+                return Poll::Ready(if self.input_ended { Ok(false) } else { Err(error) });
+            }
+            length => length?,
+        };
         let now = *self.now.insert(clock::now());
         driver.node.borrow_mut().receive(now, self.id, &scratch[..length]);
         let full = length == scratch.len();
@@ -115,6 +137,7 @@ impl Connection {
                 Poll::Ready(written) => {
                     let now = *self.now.get_or_insert_with(clock::now);
                     node.sent(now, self.id, written?);
+                    self.linger = Linger::default();
                 }
                 Poll::Pending => return Ok(Output::Blocked),
             }
@@ -130,7 +153,7 @@ impl Connection {
             // Dropping the socket closes it.
             Output::Empty => Poll::Ready(Ok(())),
             Output::More => yield_turn(cx),
-            Output::Blocked => self.linger.poll(cx).map(Ok),
+            Output::Blocked => self.linger.poll(cx, LINGER).map(Ok),
         }
     }
 }

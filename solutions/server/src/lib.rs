@@ -31,6 +31,7 @@
 //! - Of a server's arguments, the process list shows only the file, `--port` and `--sentinel`, whatever
 //!   `set-proc-title` says. It shows none of `ha-cli`'s if they include `-a` or `-u`, whereas `redis-cli`
 //!   leaves the password there. Both work only on Linux and macOS, and only once the program has started.
+//! - After `QUIT`, a client that reads none of its remaining replies for a minute is closed. Redis waits.
 //! - `INFO` shows 0 as the CPU time of the main thread outside of Linux, and as all CPU times on Windows.
 //! - With `HA_EXIT_WITH_PARENT=1`, the process exits at the end of standard input. A program that starts
 //!   nodes holds the other end of that pipe, so it leaves no node behind if it is killed.
@@ -63,6 +64,8 @@ mod tasks;
 mod title;
 pub mod unwritten;
 
+#[cfg(feature = "mimalloc")]
+pub use allocator::BySize;
 pub use meters::{Counting, used_memory};
 pub use start::main;
 

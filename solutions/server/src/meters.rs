@@ -84,13 +84,18 @@ pub(crate) fn may_run(path: &str) -> bool {
     Path::new(path).is_file()
 }
 
+/// The resident memory is read at most this often, in microseconds. Redis reads it on a timer of this period.
+const RESIDENT_PERIOD: u64 = 100_000;
+
 pub(crate) struct ProcessMeters {
     since: Instant,
+    /// When the resident memory was last read, and its size.
+    resident: Cell<Option<(u64, u64)>>,
 }
 
 impl ProcessMeters {
     pub(crate) fn new() -> ProcessMeters {
-        ProcessMeters { since: crate::clock::instant() }
+        ProcessMeters { since: crate::clock::instant(), resident: Cell::new(None) }
     }
 }
 
@@ -116,8 +121,18 @@ impl Meters for ProcessMeters {
     }
 
     fn resident_memory(&self) -> u64 {
-        let pid = std::process::id();
-        processes::resident_memory(&[pid]).get(&pid).copied().unwrap_or(0)
+        let now = self.micros();
+        let (at, bytes) =
+            self.resident.get().filter(|(at, _)| now - at < RESIDENT_PERIOD).unwrap_or_else(|| {
+                let pid = std::process::id();
+                (now, processes::resident_memory(&[pid]).get(&pid).copied().unwrap_or(0))
+            });
+        self.resident.set(Some((at, bytes)));
+        bytes
+    }
+
+    fn allocator(&self) -> &'static str {
+        if cfg!(all(feature = "mimalloc", not(debug_assertions))) { "mimalloc" } else { "libc" }
     }
 
     fn cpu(&self) -> (u64, u64) {
@@ -134,13 +149,19 @@ impl Meters for ProcessMeters {
     }
 
     fn system(&self) -> String {
-        let read = |name: &str| std::fs::read_to_string(format!("/proc/sys/kernel/{name}"));
-        let (name, release) = (read("ostype"), read("osrelease"));
-        let name = name.unwrap_or_else(|_| std::env::consts::OS.into());
-        format!("{} {} {}", name.trim(), release.unwrap_or_default().trim(), std::env::consts::ARCH)
+        static SYSTEM: LazyLock<String> = LazyLock::new(|| {
+            let read = |name: &str| std::fs::read_to_string(format!("/proc/sys/kernel/{name}"));
+            let (name, release) = (read("ostype"), read("osrelease"));
+            let name = name.unwrap_or_else(|_| std::env::consts::OS.into());
+            format!("{} {} {}", name.trim(), release.unwrap_or_default().trim(), std::env::consts::ARCH)
+        });
+        SYSTEM.clone()
     }
 
     fn executable(&self) -> String {
-        std::env::current_exe().map(|path| path.to_string_lossy().into_owned()).unwrap_or_default()
+        static PATH: LazyLock<String> = LazyLock::new(|| {
+            std::env::current_exe().map(|path| path.to_string_lossy().into_owned()).unwrap_or_default()
+        });
+        PATH.clone()
     }
 }

@@ -20,9 +20,6 @@ use crate::socket::{Reader, Socket, Writer};
 /// The size of the shared read buffer, in bytes. It limits a single read.
 const SCRATCH: usize = 64 * 1024;
 
-/// How long the peer of a connection that we close may take to read the remaining output.
-const LINGER: Duration = Duration::from_secs(1);
-
 /// Creates the read buffer. A task passes its contents to the state machine before it yields.
 pub(crate) fn scratch() -> RefCell<Box<[u8]>> {
     RefCell::new(vec![0; SCRATCH].into_boxed_slice())
@@ -123,8 +120,8 @@ pub(crate) struct Linger(Option<Pin<Box<Sleep>>>);
 
 impl Linger {
     /// Returns `Ready` after the timeout, which starts at the first call.
-    pub(crate) fn poll(&mut self, cx: &mut Context<'_>) -> Poll<()> {
-        self.0.get_or_insert_with(|| Box::pin(tokio::time::sleep(LINGER))).as_mut().poll(cx)
+    pub(crate) fn poll(&mut self, cx: &mut Context<'_>, timeout: Duration) -> Poll<()> {
+        self.0.get_or_insert_with(|| Box::pin(tokio::time::sleep(timeout))).as_mut().poll(cx)
     }
 }
 

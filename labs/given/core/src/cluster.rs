@@ -141,16 +141,14 @@ impl SlotSet {
 
     /// The slots in the set, in order.
     pub fn iter(&self) -> impl Iterator<Item = Slot> + '_ {
-        self.words.iter().enumerate().flat_map(|(index, &word)| {
-            let mut left = word;
-            std::iter::from_fn(move || {
-                if left == 0 {
-                    return None;
-                }
-                let bit = left.trailing_zeros() as usize;
-                left &= left - 1;
-                Some(Slot((index * 64 + bit) as u16))
-            })
+        let (mut words, mut first, mut left) = (self.words.iter().enumerate(), 0, 0_u64);
+        std::iter::from_fn(move || {
+            while left == 0 {
+                (first, left) = words.next().map(|(index, word)| (index * 64, *word))?;
+            }
+            let bit = left.trailing_zeros() as usize;
+            left &= left - 1;
+            Some(Slot((first + bit) as u16))
         })
     }
 }

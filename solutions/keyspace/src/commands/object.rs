@@ -70,7 +70,7 @@ impl Entry {
         match &self.value {
             Value::String(Str::Int(_)) => "int",
             Value::String(Str::Bytes(bytes)) if bytes.len() <= MAX_EMBSTR && !self.edited => "embstr",
-            Value::String(Str::Bytes(_) | Str::Shared(_)) => "raw",
+            Value::String(Str::Bytes(_) | Str::Shared(_) | Str::Received(_)) => "raw",
             Value::List(_) => "quicklist",
             Value::Hash(hash) => hash.encoding(),
             Value::Set(set) => set.encoding(),

@@ -39,24 +39,27 @@ enum Ttl {
 /// Sets `key` to a string. `found` is the key's position, if it exists.
 #[inline]
 fn put(ctx: &mut Ctx<'_>, key: &[u8], text: &[u8], found: Option<usize>, ttl: Ttl) {
+    let kept = ctx.effects.keep_received(text);
     let position = match found {
         Some(position) => {
             let db = ctx.keyspace.db_mut(ctx.db);
             let entry = db.at_mut(position);
             entry.edited = false;
             let old = match &mut entry.value {
-                Value::String(string) => {
+                Value::String(string) if kept.is_none() => {
                     string.assign(text);
                     None
                 }
-                other => Some(std::mem::replace(other, Value::String(Str::new(text)))),
+                other => {
+                    Some(std::mem::replace(other, Value::String(kept.unwrap_or_else(|| Str::new(text)))))
+                }
             };
             if let Some(old) = old {
                 db.lazy_free.add_value(old);
             }
             position
         }
-        None => ctx.create(key, Value::String(Str::new(text))),
+        None => ctx.create(key, Value::String(kept.unwrap_or_else(|| Str::new(text)))),
     };
     ctx.event(Classes::STRING, "set", key);
     let db = ctx.keyspace.db_mut(ctx.db);

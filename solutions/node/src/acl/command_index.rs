@@ -48,12 +48,12 @@ pub(crate) fn is_command(name: &[u8]) -> bool {
     !name.contains(&b'|') && find(name).is_some()
 }
 
-/// The indexes of this command's subcommands.
+/// The indexes of this command's subcommands, which directly follow it.
 pub(super) fn subcommands(index: usize) -> impl Iterator<Item = usize> {
     let family = all()[index].name;
     let belongs =
         move |entry: &Entry| entry.name.strip_prefix(family).is_some_and(|rest| rest.starts_with('|'));
-    (0..all().len()).filter(move |index| belongs(&all()[*index]))
+    (index + 1..all().len()).take_while(move |index| belongs(&all()[*index]))
 }
 
 /// Commands of Redis 7.0 that we do not support. ACL rules written for Redis may name them.

@@ -10,8 +10,9 @@
 //!
 //! - `ACL DRYRUN` and `ACL LOG` cover the `SORT` options that read keys which the command does not name.
 //! - `requirepass` protects `default` even if an ACL file omits that user. Redis then accepts every client.
-//! - `CONFIG REWRITE` writes no `user default` line if `requirepass` describes that user fully. Redis writes
-//!   one, and at the next start it overrides a `requirepass` that you have edited in the file.
+//! - `CONFIG REWRITE` writes no `user default` line if the `requirepass` of the next start describes that
+//!   user fully. Redis writes one, and at the next start it overrides a `requirepass` that you have edited in
+//!   the file.
 //! - `CONFIG REWRITE` writes the user of an included file only if it has changed, and as `off` if it was
 //!   deleted. That line overrides the included one. Redis writes a duplicate, and then does not start.
 
@@ -83,7 +84,8 @@ impl Acl {
             self.users[id.0] = Some(user);
             return *id;
         }
-        let free = self.users.iter().position(Option::is_none);
+        let has_free_slot = self.names.len() < self.users.len();
+        let free = has_free_slot.then(|| self.users.iter().position(Option::is_none)).flatten();
         let id = UserId(free.unwrap_or(self.users.len()));
         match free {
             Some(index) => self.users[index] = Some(user),

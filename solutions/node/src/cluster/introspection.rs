@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
-use core_types::{Args, NodeId, Reply, Slot, SlotRange};
+use core_types::{Args, NodeId, Reply, SlotRange};
 use keyspace::ErrorReply;
 
 use super::arguments::known_at;
@@ -67,16 +67,12 @@ impl Cluster {
 
     /// The contiguous slot ranges with one owner each, in order.
     fn owned_ranges(&self) -> Vec<(SlotRange, NodeId)> {
-        let mut found: Vec<(SlotRange, NodeId)> = Vec::new();
-        for slot in Slot::all() {
-            let Some(owner) = self.owner(slot) else { continue };
-            match found.last_mut() {
-                Some((range, of)) if *of == owner && range.last.number() + 1 == slot.number() => {
-                    range.last = slot;
-                }
-                _ => found.push((SlotRange { first: slot, last: slot }, owner)),
-            }
-        }
+        let owned = |member: &Member| {
+            let id = member.id;
+            ranges(member.slots()).into_iter().map(move |range| (range, id))
+        };
+        let mut found: Vec<(SlotRange, NodeId)> = self.members().flat_map(owned).collect();
+        found.sort_unstable_by_key(|(range, _)| range.first);
         found
     }
 }

@@ -116,6 +116,9 @@ impl Config {
         let config = if sentinel { Config::for_sentinel() } else { self };
         let (mut config, given) = Loader::new(config, read).load(&text)?;
         config.file = file.unwrap_or_default().to_owned();
+        let is_flag =
+            flags_as_lines(flags).lines().any(|line| line.to_ascii_lowercase().starts_with("requirepass "));
+        config.requirepass_flag = is_flag.then(|| config.requirepass.clone().unwrap_or_default());
         Ok((config, given))
     }
 

@@ -101,12 +101,13 @@ impl Config {
                 std::str::from_utf8(value).map_err(|_| failed(name, "argument must be UTF-8 text"))?;
             directive.set_value(&mut next, value).map_err(|why| failed(name, why))?;
         }
-        let old_notes = self.notes();
+        let mut notes = Vec::new();
+        if next.inert != self.inert {
+            let old_notes = self.notes();
+            notes.extend(next.notes().into_iter().filter(|note| !old_notes.contains(note)));
+        }
         *self = next;
-        Ok(Changed {
-            names: chosen.iter().map(|(_, directive, _)| directive.name).collect(),
-            notes: self.notes().into_iter().filter(|note| !old_notes.contains(note)).collect(),
-        })
+        Ok(Changed { names: chosen.iter().map(|(_, directive, _)| directive.name).collect(), notes })
     }
 }
 

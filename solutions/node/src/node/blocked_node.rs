@@ -62,6 +62,7 @@ pub(super) enum Event {
     Received(ConnId, Box<[u8]>),
     Connected(ConnId, Box<str>),
     ConnectFailed(ConnId, ConnectError, Box<str>),
+    EndOfInput(ConnId),
     Closed(ConnId),
     Terminate(Box<str>),
     /// Our master's snapshot is on disk, so its stream may be applied.
@@ -179,7 +180,7 @@ impl Node {
     /// Queues the timers, and then the client's remaining input, behind the events of all other connections.
     #[cold]
     fn queue_next_turn(&mut self, client: Option<ConnId>) {
-        let is_own = |event: &Event| matches!(event, Event::Received(id, _) | Event::Closed(id) if Some(*id) == client);
+        let is_own = |event: &Event| matches!(event, Event::Received(id, _) | Event::EndOfInput(id) | Event::Closed(id) if Some(*id) == client);
         let events = &mut self.blocked.events;
         let own: VecDeque<Event>;
         (own, *events) = events.drain(..).partition(is_own);
@@ -203,6 +204,10 @@ impl Node {
                 }
                 Event::Connected(id, addr) => self.connected(now, id, &addr),
                 Event::ConnectFailed(id, error, why) => self.not_connected(now, id, error, &why),
+                Event::EndOfInput(id) => {
+                    self.close(id);
+                    self.end_event();
+                }
                 Event::Closed(id) => self.closed(now, id),
                 Event::Terminate(signal) => self.terminate(now, &signal),
                 Event::SyncFileDone => self.in_replication(|context| context.start_stream()),

@@ -2,6 +2,7 @@ use bytes::BytesMut;
 use core_types::{Endpoint, Frame, Millis, Offset, Protocol};
 
 use crate::acl::UserId;
+use crate::command_buffer::CommandBuffer;
 use crate::effect::ConnId;
 use crate::layers::redirection::RoutingFlags;
 use crate::layers::trees::OverLimit;
@@ -39,7 +40,7 @@ pub(crate) enum Kind {
 #[derive(Debug, Default)]
 pub(crate) struct Input {
     pub(crate) decoder: CommandDecoder,
-    pub(crate) pending: BytesMut,
+    pub(crate) pending: CommandBuffer,
 }
 
 /// Decodes the replies of another server on an outgoing connection.
@@ -295,11 +296,6 @@ impl Conns {
         let has_next_chunk = conn.out.advance(count);
         self.count_memory(&mut conn);
         Some((self.slots[id.slot()].conn.insert(conn), has_next_chunk))
-    }
-
-    /// The maximum of `size` over all connections.
-    pub(crate) fn largest(&self, size: impl Fn(&Conn) -> usize) -> usize {
-        self.iter().map(size).max().unwrap_or(0)
     }
 
     fn slot_mut(&mut self, id: ConnId) -> Option<&mut Slot> {

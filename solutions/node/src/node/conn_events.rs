@@ -93,26 +93,37 @@ impl Node {
 
         let mut input = std::mem::take(&mut conn.input);
         if conn.waits() || self.persistence.is_exiting() {
-            input.pending.extend_from_slice(data);
+            input.pending.extend(data);
         } else if input.pending.is_empty() {
             // The usual case: complete commands are executed directly from the driver's buffer.
             let used = self.execute_all(conn, &mut input, data);
-            input.pending.extend_from_slice(&data[used..]);
+            input.pending.extend(&data[used..]);
         } else {
-            input.pending.extend_from_slice(data);
-            let pending = std::mem::take(&mut input.pending);
+            input.pending.extend(data);
+            let pending;
+            (pending, self.propagation.effects.received) = input.pending.take();
             let used = self.execute_all(conn, &mut input, &pending);
-            input.pending = pending;
-            let _ = input.pending.split_to(used);
-        }
-
-        // An empty buffer is freed, or an idle client would keep the memory of its largest command.
-        if input.pending.is_empty() {
-            input.pending = bytes::BytesMut::new();
+            self.propagation.effects.received = None;
+            input.pending.put_back(pending, used, input.decoder.arriving().end);
         }
         if self.check_input(conn, input.pending.len()) {
             conn.input = input;
         }
+    }
+
+    /// The peer will send nothing more. Returns true for a client, whose connection the driver must keep
+    /// until [`Effect::Close`](crate::Effect::Close), because it may still wait for its replies, as `nc -N`
+    /// does.
+    pub fn end_of_input(&mut self, now: Millis, id: ConnId) -> bool {
+        self.now = now;
+        let is_client = self.conns.get(id).is_some_and(|conn| matches!(conn.kind, Kind::Client));
+        if is_client && self.must_wait(id) {
+            self.defer(Event::EndOfInput(id));
+        } else if is_client {
+            self.close(id);
+            self.end_event();
+        }
+        is_client
     }
 
     /// Records the resolved address of an `Effect::Connect`. A driver that resolves host names calls this

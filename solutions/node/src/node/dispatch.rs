@@ -272,7 +272,7 @@ impl Node {
         let mut ctx = Ctx {
             keyspace: &mut self.keyspace,
             db: conn.db,
-            now: self.now,
+            now: self.transaction_time.unwrap_or(self.now),
             expired,
             protocol: conn.protocol,
             may_block,

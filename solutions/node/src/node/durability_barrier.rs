@@ -135,7 +135,9 @@ impl Node {
 
     /// Is some of this connection's output waiting to become durable? If so, more output will follow.
     pub fn holds_back(&self, id: ConnId) -> bool {
-        self.conns.get(id).is_some_and(|conn| !conn.connecting && self.pending(id).len() < conn.out.len())
+        let waits =
+            |conn: &Conn| self.barrier.free_output(conn) < conn.out.len() || self.blocked.is_blocked_by(id);
+        self.conns.get(id).is_some_and(|conn| !conn.connecting && waits(conn))
     }
 
     /// Marks a record as durable up to this change, and releases the output that waited for it.

@@ -1,7 +1,5 @@
 //! `INFO`: the fields that operators, tools and other nodes read, in Redis's names and order.
 
-use std::fmt::Write;
-
 use core_types::Millis;
 use keyspace::Keyspace;
 
@@ -102,13 +100,13 @@ impl Node {
                 "cpu" => "CPU".to_string(),
                 _ => section[..1].to_ascii_uppercase() + &section[1..],
             };
-            let _ = write!(text, "# {heading}\r\n");
+            text.extend(["# ", &heading, "\r\n"]);
             for (name, value) in self.section(section) {
-                let _ = write!(text, "{name}:{value}\r\n");
+                text.extend([&name, ":", &value, "\r\n"]);
             }
             let absent = ALWAYS_ZERO.iter().filter(|(of, _)| *of == section);
             for name in absent.flat_map(|(_, names)| names.iter()) {
-                let _ = write!(text, "{name}:0\r\n");
+                text.extend([name, ":0\r\n"]);
             }
         }
         text
@@ -117,22 +115,7 @@ impl Node {
     fn section(&self, name: &str) -> Vec<(String, String)> {
         match name {
             "server" => self.info_server(),
-            "clients" => fields([
-                ("connected_clients", self.clients().to_string()),
-                (
-                    "cluster_connections",
-                    self.cluster.as_ref().map_or(0, |cluster| cluster.wanted_links()).to_string(),
-                ),
-                ("maxclients", self.config.maxclients.to_string()),
-                (
-                    "client_recent_max_input_buffer",
-                    self.conns.largest(|conn| conn.input.pending.len()).to_string(),
-                ),
-                ("client_recent_max_output_buffer", self.conns.largest(|conn| conn.out.len()).to_string()),
-                ("blocked_clients", (self.blocking.clients() + self.postponed_clients()).to_string()),
-                ("tracking_clients", "0".into()),
-                ("clients_in_timeout_table", self.blocking.clients_with_deadline().to_string()),
-            ]),
+            "clients" => self.info_clients(),
             "memory" => self.info_memory(),
             "persistence" => self.persistence.info(
                 self.now,
@@ -202,16 +185,32 @@ impl Node {
             ("mem_clients_normal", overhead.clients.to_string()),
             ("mem_cluster_links", overhead.cluster_links.to_string()),
             ("mem_aof_buffer", overhead.aof_buffer.to_string()),
-            ("mem_allocator", "mimalloc".into()),
+            ("mem_allocator", self.resource_usage.meters.allocator().into()),
             ("active_defrag_running", "0".into()),
             ("lazyfree_pending_objects", self.keyspace.leftovers().to_string()),
             ("lazyfreed_objects", "0".into()),
         ])
     }
 
-    fn clients(&self) -> usize {
-        let own = self.conns.iter().filter(|conn| !conn.is_client()).count();
-        self.conns.len() - self.replication.replicas().len() - own
+    fn info_clients(&self) -> Vec<(String, String)> {
+        let (mut own, mut max_input, mut max_output) = (0, 0, 0);
+        for conn in self.conns.iter() {
+            own += usize::from(!conn.is_client());
+            max_input = conn.input.pending.len().max(max_input);
+            max_output = conn.out.len().max(max_output);
+        }
+        let clients = self.conns.len() - self.replication.replicas().len() - own;
+        let links = self.cluster.as_ref().map_or(0, |cluster| cluster.wanted_links());
+        fields([
+            ("connected_clients", clients.to_string()),
+            ("cluster_connections", links.to_string()),
+            ("maxclients", self.config.maxclients.to_string()),
+            ("client_recent_max_input_buffer", max_input.to_string()),
+            ("client_recent_max_output_buffer", max_output.to_string()),
+            ("blocked_clients", (self.blocking.clients() + self.postponed_clients()).to_string()),
+            ("tracking_clients", "0".into()),
+            ("clients_in_timeout_table", self.blocking.clients_with_deadline().to_string()),
+        ])
     }
 
     fn info_server(&self) -> Vec<(String, String)> {
@@ -326,6 +325,6 @@ fn human(bytes: u64) -> String {
     format!("{value:.2}{unit}")
 }
 
-fn percent(part: u64, whole: u64) -> f64 {
+pub(super) fn percent(part: u64, whole: u64) -> f64 {
     if whole == 0 { 0.0 } else { part as f64 * 100.0 / whole as f64 }
 }

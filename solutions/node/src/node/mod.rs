@@ -91,6 +91,8 @@ pub struct Node {
     watches: watch::Watches,
     blocking: blocking::Blocking,
     blocked: blocked_node::BlockedNode,
+    /// When the running transaction began. Its keys do not expire while one of its commands blocks the node.
+    transaction_time: Option<Millis>,
     paused: Option<pause::Pause>,
     listeners: pubsub::Listeners,
     partition: partition::Partition,
@@ -201,6 +203,7 @@ impl Node {
             resource_usage: Default::default(),
             diagnostics: Default::default(),
             blocked: Default::default(),
+            transaction_time: None,
             paused: None,
             files: Default::default(),
             migrations: Default::default(),

@@ -262,6 +262,10 @@ fn confirm(conn: &mut Conn, word: &str, name: Option<&[u8]>, count: usize) {
 }
 
 fn deliver(conn: &mut Conn, word: &str, pattern: Option<&[u8]>, channel: &[u8], message: &[u8]) {
+    // An earlier delivery of the same message may have exceeded the output limit.
+    if conn.closing {
+        return;
+    }
     self::message(conn, 3 + usize::from(pattern.is_some()), |reply| {
         reply.bulk(word.as_bytes());
         if let Some(pattern) = pattern {

@@ -135,6 +135,7 @@ pub(crate) fn exec(node: &mut Node, conn: &mut Conn, _: Args<'_>) {
     }
     conn.encoder().array(transaction.commands.len());
     node.propagation.begin_unit();
+    node.transaction_time = Some(node.now);
     node.run_queue(conn, transaction.commands.into_iter());
 }
 
@@ -155,6 +156,7 @@ impl Node {
                 return self.blocked.keep_transaction(commands);
             }
         }
+        self.transaction_time = None;
         self.end_unit();
     }
 }

@@ -4,7 +4,7 @@
 //! position, because skipping it would lose data. A command that fails on the data is logged and skipped, as
 //! in the replication stream.
 
-use bytes::BytesMut;
+use bytes::Bytes;
 use core_types::{Args, ArgsBuf, ExpiredKey};
 use keyspace::Effects;
 
@@ -12,6 +12,7 @@ use super::aof_tail::{self, Damage};
 use super::error::{LoadError, file_name};
 use super::loading::{Loading, Stage};
 use super::machine::{Context, Output};
+use crate::command_buffer::CommandBuffer;
 use crate::config::PropagationError;
 use crate::effect::FileEffect;
 use crate::layers::wire::{CommandDecoder, Limits};
@@ -26,7 +27,7 @@ const LIMITS: Limits = Limits { bulk: i64::MAX / 2, ..Limits::DEFAULT };
 pub(super) struct Commands {
     decoder: CommandDecoder,
     /// The start of a command that is incomplete so far.
-    pending: BytesMut,
+    pending: CommandBuffer,
     db: usize,
     /// Commands since `MULTI`; they are run at the `EXEC`.
     transaction: Option<Vec<(Action, ArgsBuf)>>,
@@ -51,12 +52,13 @@ impl Context<'_> {
     ) -> Result<(), LoadError> {
         let Stage::Commands(commands) = &mut loading.stage else { return Ok(()) };
         let Commands { decoder, pending, db, transaction, read, whole } = &mut **commands;
-        pending.extend_from_slice(bytes);
+        pending.extend(bytes);
         // After a power failure, a file can end in zeros that were never written. So zeros are decoded only
         // once another byte follows them.
         let Some(zeros) = bytes.iter().rev().position(|byte| *byte != 0) else { return Ok(()) };
+        let (buffer, received) = pending.take();
         let (mut used, mut count) = (0, 0);
-        while let rest @ [first, ..] = &pending[used..pending.len() - zeros] {
+        while let rest @ [first, ..] = &buffer[used..buffer.len() - zeros] {
             let at = *read;
             let malformed = |why: String| LoadError::Format { why, at };
             let length = match first {
@@ -74,7 +76,7 @@ impl Context<'_> {
                         if args.is_empty() {
                             return Err(malformed("a command without a name".into()));
                         }
-                        self.load_command(args, db, transaction)
+                        self.load_command(args, received.as_ref(), db, transaction)
                             .map_err(|error| LoadError::Apply { error, at })?;
                         count += 1;
                         length
@@ -93,7 +95,8 @@ impl Context<'_> {
                 *whole = *read;
             }
         }
-        let _ = pending.split_to(used);
+        drop(received);
+        pending.put_back(buffer, used, decoder.arriving().end);
         loading.has_data |= count > 0;
         self.delay_loading(count);
         Ok(())
@@ -102,6 +105,7 @@ impl Context<'_> {
     fn load_command(
         &mut self,
         args: Args<'_>,
+        received: Option<&Bytes>,
         db: &mut usize,
         transaction: &mut Option<Vec<(Action, ArgsBuf)>>,
     ) -> Result<(), ApplyError> {
@@ -113,19 +117,25 @@ impl Context<'_> {
             transaction.get_or_insert_default();
         } else if args.is(0, "exec") {
             for (action, command) in transaction.take().into_iter().flatten() {
-                self.run_loaded(&action, command.as_args(), db)?;
+                self.run_loaded(&action, command.as_args(), None, db)?;
             }
         } else if let Some(commands) = transaction {
             commands.push((action, args.to_buf()));
         } else {
-            self.run_loaded(&action, args, db)?;
+            self.run_loaded(&action, args, received, db)?;
         }
         Ok(())
     }
 
-    fn run_loaded(&mut self, action: &Action, args: Args<'_>, db: &mut usize) -> Result<(), ApplyError> {
+    fn run_loaded(
+        &mut self,
+        action: &Action,
+        args: Args<'_>,
+        received: Option<&Bytes>,
+        db: &mut usize,
+    ) -> Result<(), ApplyError> {
         match action {
-            Action::Write(write) => self.run_loaded_write(*db, write, args)?,
+            Action::Write(write) => self.run_loaded_write(*db, write, args, received)?,
             Action::DeleteSlots(ranges) => {
                 drop(propagated::delete_slots(self.keyspace, self.config.cluster_enabled, ranges));
             }
@@ -143,8 +153,15 @@ impl Context<'_> {
         Ok(())
     }
 
-    fn run_loaded_write(&mut self, db: usize, write: &Write, args: Args<'_>) -> Result<(), ApplyError> {
-        let (mut effects, target) = (Effects::default(), (db, self.now, ExpiredKey::Keep));
+    fn run_loaded_write(
+        &mut self,
+        db: usize,
+        write: &Write,
+        args: Args<'_>,
+        received: Option<&Bytes>,
+    ) -> Result<(), ApplyError> {
+        let mut effects = Effects { received: received.cloned(), ..Effects::default() };
+        let target = (db, self.now, ExpiredKey::Keep);
         if write.run(self.keyspace, &mut effects, target, args).is_err() {
             // A file may lack the `DEL` for an expired key that a client's write replaced on a writable
             // replica. So delete the expired keys, and retry the write.

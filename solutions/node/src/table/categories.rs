@@ -27,8 +27,13 @@ pub(crate) const CATEGORIES: [&str; 21] = [
     "scripting",
 ];
 
-/// The categories of a command, in Redis's order (`setImplicitACLCategories` in Redis's `server.c`).
+/// The categories of a command, in Redis's order.
 pub(crate) fn categories(spec: &CommandSpec) -> Vec<&'static str> {
+    CATEGORIES.into_iter().filter(|category| has_category(spec, category)).collect()
+}
+
+/// Is a command in this lower-case category (`setImplicitACLCategories` in Redis's `server.c`)?
+pub(crate) fn has_category(spec: &CommandSpec, category: &str) -> bool {
     let of_group = match spec.group {
         "generic" => "keyspace",
         "sorted-set" => "sortedset",
@@ -38,7 +43,7 @@ pub(crate) fn categories(spec: &CommandSpec) -> Vec<&'static str> {
         group => group,
     };
     let declared = spec.acl.unwrap_or(std::slice::from_ref(&of_group));
-    let is_implied = |category: &str| match category {
+    let is_implied = match category {
         "read" => spec.flags.contains(Flags::READONLY),
         "write" => spec.flags.contains(Flags::WRITE),
         "pubsub" => spec.flags.contains(Flags::PUBSUB),
@@ -48,5 +53,5 @@ pub(crate) fn categories(spec: &CommandSpec) -> Vec<&'static str> {
         "blocking" => spec.flags.contains(Flags::BLOCKING),
         _ => false,
     };
-    CATEGORIES.into_iter().filter(|category| declared.contains(category) || is_implied(category)).collect()
+    is_implied || declared.contains(&category)
 }

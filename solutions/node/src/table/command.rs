@@ -3,7 +3,7 @@
 use core_types::{Args, Reply};
 use keyspace::CommandSpec;
 
-use super::{Names, categories, docs, help};
+use super::{CATEGORIES, Names, categories, docs, has_category, help};
 use crate::output_buffer::Encoder;
 use crate::reply::ReplyExt;
 
@@ -45,8 +45,9 @@ fn list(reply: &mut Encoder<'_>, args: Args<'_>, names: &Names, is_sentinel: boo
         if args.is(3, "module") {
             Vec::new()
         } else if args.is(3, "aclcat") {
-            let fits = |name: &&str| name.as_bytes().eq_ignore_ascii_case(wanted);
-            specs.filter(|spec| categories(spec).iter().any(fits)).map(|spec| spec.name).collect()
+            let category = CATEGORIES.iter().find(|name| name.as_bytes().eq_ignore_ascii_case(wanted));
+            let fits = |spec: &&CommandSpec| category.is_some_and(|category| has_category(spec, category));
+            specs.filter(fits).map(|spec| spec.name).collect()
         } else if args.is(3, "pattern") {
             let pattern = wanted.to_ascii_lowercase();
             let fits = |name: &&str| keyspace::matches(&pattern, name.as_bytes());

@@ -15,7 +15,7 @@ pub(crate) mod help;
 mod rename_command;
 mod server_commands;
 
-pub(crate) use categories::{CATEGORIES, categories};
+pub(crate) use categories::{CATEGORIES, categories, has_category};
 pub(crate) use command::command;
 pub(crate) use rename_command::Names;
 pub(crate) use server_commands::OWN;

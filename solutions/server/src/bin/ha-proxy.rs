@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 #[cfg(all(feature = "mimalloc", not(debug_assertions)))]
 #[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+static ALLOCATOR: server::BySize = server::BySize;
 
 fn main() -> ExitCode {
     server::proxy::main()

@@ -3,10 +3,10 @@
 use std::ffi::OsString;
 use std::process::ExitCode;
 
-/// Like Redis, release builds do not use the system allocator.
+/// Like Redis, release builds do not use the system's allocator for keys and small values.
 #[cfg(all(feature = "mimalloc", not(debug_assertions)))]
 #[global_allocator]
-static ALLOCATOR: server::Counting<mimalloc::MiMalloc> = server::Counting(mimalloc::MiMalloc);
+static ALLOCATOR: server::Counting<server::BySize> = server::Counting(server::BySize);
 
 #[cfg(any(not(feature = "mimalloc"), debug_assertions))]
 #[global_allocator]

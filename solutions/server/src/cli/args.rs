@@ -3,6 +3,7 @@
 use std::ffi::OsString;
 
 use anyhow::Context;
+use clap::error::{ContextKind, ContextValue};
 use clap::{Arg, ArgAction, ArgGroup, ArgMatches, Args, CommandFactory, FromArgMatches, Parser};
 use solution_0::split_inline;
 
@@ -226,6 +227,16 @@ impl Invocation {
 /// Parses the arguments, without the program name. The client's options end at the first non-option, where
 /// the command starts. A `--cluster` before that selects the cluster manager, which takes options anywhere.
 pub(super) fn parse(args: &[OsString]) -> Result<Invocation, clap::Error> {
+    parse_unmasked(args).map_err(|mut error| {
+        // A URI may hold a password, so the error must not repeat it.
+        if error.get(ContextKind::InvalidArg).is_some_and(|arg| arg.to_string().starts_with("-u ")) {
+            error.insert(ContextKind::InvalidValue, ContextValue::String("…".into()));
+        }
+        error
+    })
+}
+
+fn parse_unmasked(args: &[OsString]) -> Result<Invocation, clap::Error> {
     let named = |args: &[OsString]| [&["ha-cli".into()], args].concat();
     let Some(sorted) = reorder_args::sort(args) else {
         let args = if args == ["-h"] { named(&["--help".into()]) } else { named(args) };

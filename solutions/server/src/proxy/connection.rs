@@ -5,6 +5,7 @@ use std::io;
 use std::pin::Pin;
 use std::rc::Rc;
 use std::task::{Context, Poll, ready};
+use std::time::Duration;
 
 use core_types::Endpoint;
 use proxy::LinkId;
@@ -15,6 +16,9 @@ use crate::driver::resolve;
 use crate::socket::{Reader, Socket};
 use crate::tasks::{ConnState, Linger};
 use crate::{clock, reason};
+
+/// How long a client that is disconnected for a limit may read none of its last reply.
+const LINGER: Duration = Duration::from_secs(1);
 
 pub(super) struct Connection {
     driver: Rc<Driver>,
@@ -44,7 +48,7 @@ impl Connection {
                 // `Pending` means that the socket is full. A closing peer may still send.
                 let written = self.write(cx);
                 if self.state.closing.get() {
-                    return if written.is_ready() { written } else { self.linger.poll(cx).map(Ok) };
+                    return if written.is_ready() { written } else { self.linger.poll(cx, LINGER).map(Ok) };
                 }
                 if let Poll::Ready(outcome) = written {
                     outcome?;

@@ -139,3 +139,16 @@ fn commands_behind_a_blocking_one_run_although_their_client_has_left() {
         }
     }
 }
+
+#[test]
+fn no_key_expires_while_a_transaction_waits_for_its_migrate() {
+    for kind in both() {
+        let (node, silent) = (Server::start(kind, &[]), FakeTarget::new());
+        let mut client = node.client();
+        client.ok("MULTI");
+        let migrate = format!("MIGRATE 127.0.0.1 {} a 0 200", silent.port());
+        queued(&mut client, &["SET a 1", "SET counter 5 PX 100", &migrate, "INCR counter"]);
+        let Frame::Array(replies) = client.run("EXEC") else { panic!("{kind:?}: no replies") };
+        assert_eq!(replies[3], Frame::Integer(6), "{kind:?}");
+    }
+}

@@ -20,7 +20,7 @@
 //! - `lazyfreed_objects`, `slave_expires_tracked_keys`, `dump_payload_sanitizations` and
 //!   `loading_rdb_used_mem` are not counted, and are always 0.
 //! - `redis_version` is the version that we are compatible with, and `redis_git_*` and `redis_build_id` are
-//!   zeros. `mem_allocator` is always `mimalloc`, although only a release build uses that allocator.
+//!   zeros.
 //! - `hz` and `configured_hz` repeat the directive `hz`, which has no effect here.
 
 use std::collections::BTreeSet;

@@ -51,16 +51,58 @@ fn an_output_limit_holds_while_one_reply_is_built() {
             greedy.send(command.as_bytes()).expect("the server reads");
             assert!(greedy.read_to_end().len() < 8 * MIB, "{name}: {command:.20}");
             #[cfg(target_os = "linux")]
-            {
-                let status =
-                    std::fs::read_to_string(format!("/proc/{}/status", server.pid())).expect("a process");
-                let peak =
-                    status.lines().find_map(|line| line.strip_prefix("VmHWM:")?.trim().strip_suffix(" kB"));
-                let peak: usize = peak.expect("a peak").parse().expect("a number");
-                assert!(peak < 100 * 1024, "{name}: {command:.20} took {peak} kB");
-            }
+            assert!(peak_memory(&server) < 100 * MIB, "{name}: {command:.20}");
         }
     }
+}
+
+#[test]
+fn a_client_gets_all_its_replies_before_its_connection_closes() {
+    for (kind, fsync) in both().into_iter().flat_map(|kind| [(kind, "always"), (kind, "everysec")]) {
+        let server = Server::start(kind, &["--appendonly", "yes", "--appendfsync", fsync]);
+        store(&server, "big", MIB);
+        for (last, reply) in [("QUIT\r\n", "+OK\r\n"), ("*x\r\n", "length\r\n")] {
+            let mut client = server.client();
+            client.send(format!("{}{last}", "GET big\r\n".repeat(20)).as_bytes()).expect("the server reads");
+            let replies = client.read_to_end();
+            assert!(replies.len() > 20 * MIB && replies.ends_with(reply.as_bytes()), "{kind:?}: {last}");
+        }
+        // As `nc -N` does.
+        let stream = std::net::TcpStream::connect(("127.0.0.1", server.port())).expect("a connection");
+        let mut client = Client::over(stream.try_clone().expect("a socket")).expect("a client");
+        client.send(b"INCR n\r\n").expect("the server reads");
+        stream.shutdown(std::net::Shutdown::Write).expect("an open connection");
+        assert_eq!(client.read_to_end(), b":1\r\n", "{kind:?}: {fsync}");
+    }
+}
+
+#[test]
+fn a_large_value_is_stored_in_the_buffer_in_which_it_arrived() {
+    let mut server =
+        Server::start(system::Kind::Ours, &["--appendonly", "yes", "--auto-aof-rewrite-percentage", "0"]);
+    let value: Vec<u8> = (0..=250).cycle().take(8 * MIB).collect();
+    assert_eq!(server.client().call(&[b"SET".as_slice(), b"big", &value, b"EX", b"1000"]), ok());
+    server.restart();
+    let mut client = server.client();
+    assert_eq!(client.run("COPY big other"), Frame::Integer(1));
+    assert_eq!(client.integer("APPEND other x"), 8 * MIB as i64 + 1);
+    client.ok("SAVE");
+    assert!(client.run("GET big").as_bytes() == Some(&value[..]));
+    #[cfg(target_os = "linux")]
+    {
+        let server = Server::start(system::Kind::Ours, &[]);
+        let idle = peak_memory(&server);
+        store(&server, "big", 64 * MIB);
+        assert!(peak_memory(&server) - idle < 96 * MIB);
+    }
+}
+
+/// The most resident memory that a server has had, in bytes.
+#[cfg(target_os = "linux")]
+fn peak_memory(server: &Server) -> usize {
+    let status = std::fs::read_to_string(format!("/proc/{}/status", server.pid())).expect("a process");
+    let peak = status.lines().find_map(|line| line.strip_prefix("VmHWM:")?.trim().strip_suffix(" kB"));
+    peak.expect("a peak").parse::<usize>().expect("a number") * 1024
 }
 
 /// As redis-py does. The requests and the replies each exceed what the sockets can buffer.

@@ -19,6 +19,7 @@
 //! - On a replica, `MONITOR` and `SLOWLOG` omit a newer master's commands that have no equivalent in
 //!   Redis 7.0.
 //! - Byte counts (`MEMORY USAGE`, `CLIENT LIST`, `INFO memory`), which depend on the data structures.
+//!   `MEMORY STATS` has no figures for single databases, scripts and the allocator.
 
 mod bad_input;
 mod command_docs;

@@ -2,6 +2,7 @@
 
 #![cfg(unix)]
 
+use std::path::Path;
 use std::process::Command;
 
 use system::reply::ok;
@@ -43,17 +44,42 @@ fn the_users_of_an_included_file_keep_their_changes_after_a_rewrite() {
     let users = ["default", "changed", "deleted", "same"].map(|name| format!("user {name} on >old +@all\n"));
     std::fs::write(&included, users.concat()).expect("a file");
     std::fs::write(&main, format!("bind 127.0.0.1\nport {port}\ninclude users.conf\n")).expect("a file");
-    let accepted = |commands: &[&str]| {
-        let mut child = timeout::spawn(Command::new(Kind::Ours.program()).arg(&main).current_dir(&dir));
-        let mut client = wait::find("a server", || Client::connect(port).ok());
-        let accepted = Vec::from_iter(commands.iter().map(|command| client.run(command) == ok()));
-        child.kill().expect("it can be killed");
-        timeout::status_of(&mut child);
-        accepted
-    };
+    let accepted = |commands: &[&str]| accepted(&main, &[], port, commands);
     let changes = ["CONFIG SET requirepass new", "ACL SETUSER changed <old >new", "ACL DELUSER deleted"];
     let replies = accepted(&[&["AUTH old"][..], &changes, &["CONFIG REWRITE"]].concat());
     assert_eq!(replies, [true, true, true, false, true], "DELUSER replies with a number");
     assert_eq!(accepted(&["AUTH old", "AUTH changed old", "AUTH deleted old"]), [false; 3]);
     assert_eq!(accepted(&["AUTH new", "AUTH changed new", "AUTH same old"]), [true; 3]);
+}
+
+#[test]
+fn a_rewritten_password_replaces_that_of_the_command_line() {
+    let (dir, port) = (tempfile::tempdir().expect("a directory"), free_port());
+    let file = dir.path().join("main.conf");
+    std::fs::write(&file, format!("bind 127.0.0.1\nport {port}\n")).expect("a file");
+    let (flags, changes) =
+        (["--requirepass", "old"], ["AUTH old", "CONFIG SET requirepass new", "CONFIG REWRITE"]);
+    assert_eq!(accepted(&file, &flags, port, &changes), [true; 3]);
+    assert_eq!(accepted(&file, &flags, port, &["AUTH old", "AUTH new"]), [false, true]);
+}
+
+#[test]
+fn the_client_does_not_repeat_a_uri_that_it_rejects() {
+    for uri in ["rediss://bob:sesame@127.0.0.1", "redis://bob:sesame@127.0.0.1/first"] {
+        let output = timeout::output(Command::new(ha_cli()).args(["-u", uri, "PING"]));
+        let error = String::from_utf8_lossy(&output.stderr);
+        assert!(error.contains("-u <uri>") && !error.contains("sesame"), "{error}");
+    }
+}
+
+/// Starts our server with this file, and tells which of the commands get `OK`.
+fn accepted(file: &Path, flags: &[&str], port: u16, commands: &[&str]) -> Vec<bool> {
+    let folder = file.parent().expect("a folder");
+    let mut child =
+        timeout::spawn(Command::new(Kind::Ours.program()).arg(file).args(flags).current_dir(folder));
+    let mut client = wait::find("a server", || Client::connect(port).ok());
+    let accepted = commands.iter().map(|command| client.run(command) == ok()).collect();
+    child.kill().expect("it can be killed");
+    timeout::status_of(&mut child);
+    accepted
 }

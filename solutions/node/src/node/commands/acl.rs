@@ -8,21 +8,20 @@ use crate::node::Node;
 use crate::node::conn::Conn;
 use crate::node::pubsub::Space;
 use crate::reply::ReplyExt;
-use crate::table::{self, CATEGORIES, categories, help};
+use crate::table::{self, CATEGORIES, has_category, help};
 
 /// `ACL CAT [category]`
 fn cat(conn: &mut Conn, args: Args<'_>) {
     let Some(wanted) = args.get(2) else {
         return conn.encoder().list(&CATEGORIES);
     };
-    if !CATEGORIES.iter().any(|category| category.as_bytes().eq_ignore_ascii_case(wanted)) {
+    let Some(category) = CATEGORIES.iter().find(|category| category.as_bytes().eq_ignore_ascii_case(wanted))
+    else {
         let wanted = String::from_utf8_lossy(wanted).into_owned();
         return conn.encoder().error(&format!("ERR Unknown category '{wanted}'"));
-    }
-    let names: Vec<&str> = table::specs()
-        .filter(|spec| categories(spec).iter().any(|name| name.as_bytes().eq_ignore_ascii_case(wanted)))
-        .map(|spec| spec.name)
-        .collect();
+    };
+    let names: Vec<&str> =
+        table::specs().filter(|spec| has_category(spec, category)).map(|spec| spec.name).collect();
     conn.encoder().list(&names);
 }
 

@@ -55,6 +55,13 @@ pub(crate) fn rewrite(node: &mut Node, conn: &mut Conn, everything: bool) {
     node.block_node(conn);
 }
 
+/// The users that the next start would have if the file had no `user` line.
+fn implied_users(config: &Config) -> Acl {
+    let password = config.requirepass_flag.as_deref().or(config.requirepass.as_deref());
+    let password = password.filter(|password| !password.is_empty());
+    Acl::new(password, &config.included_users, None, config.acl_opens_channels)
+}
+
 impl Node {
     /// Starts rewriting the configuration file. Returns false if there is none.
     pub(crate) fn rewrite_file(&mut self, wanted_by: RewriteFor) -> bool {
@@ -94,9 +101,7 @@ impl Node {
                 };
                 // If there is an ACL file, users are not written here: `ACL SAVE` stores them.
                 if self.config.aclfile.is_empty() {
-                    let Config { requirepass, included_users, acl_opens_channels, .. } = &self.config;
-                    let implied = Acl::new(requirepass.as_deref(), included_users, None, *acl_opens_channels);
-                    lines.extend(self.acl.lines(&implied));
+                    lines.extend(self.acl.lines(&implied_users(&self.config)));
                 }
                 let new = Bytes::from(self.config.rewrite_with(&old, &lines, everything));
                 let file = self.files.ids.allocate();

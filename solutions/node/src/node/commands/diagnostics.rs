@@ -5,6 +5,7 @@ use core_types::{Args, Reply};
 use crate::layers::wire::parse_integer;
 use crate::node::Node;
 use crate::node::conn::Conn;
+use crate::node::info::percent;
 use crate::node::memory_overhead::MemoryOverhead;
 use crate::node::slowlog::Slowlog;
 use crate::node::{latency_histogram, latency_monitor};
@@ -94,8 +95,11 @@ fn memory_stats(node: &mut Node, conn: &mut Conn) {
     // Redis divides all memory that it has allocated since its start, buffers included.
     let bytes_per_key = used.saturating_sub(overhead.startup).checked_div(keys as u64).unwrap_or(0);
 
+    let (peak, data) = (node.resource_usage.peak_memory().max(used), used.saturating_sub(overhead.total()));
+    let resident = node.resource_usage.meters.resident_memory();
+
     let figures = [
-        ("peak.allocated", node.resource_usage.peak_memory().max(used)),
+        ("peak.allocated", peak),
         ("total.allocated", used),
         ("startup.allocated", overhead.startup),
         ("replication.backlog", overhead.backlog),
@@ -106,13 +110,23 @@ fn memory_stats(node: &mut Node, conn: &mut Conn) {
         ("overhead.total", overhead.total()),
         ("keys.count", keys as u64),
         ("keys.bytes-per-key", bytes_per_key),
-        ("dataset.bytes", used.saturating_sub(overhead.total())),
+        ("dataset.bytes", data),
+    ];
+    let ratios = [
+        ("dataset.percentage", percent(data, used.saturating_sub(overhead.startup))),
+        ("peak.percentage", percent(used, peak)),
+        ("fragmentation", percent(resident, used) / 100.0),
     ];
     let mut reply = conn.encoder();
-    reply.map(figures.len());
+    reply.map(figures.len() + ratios.len() + 1);
     for (name, value) in figures {
         reply.number_field(name, value as i64);
     }
+    for (name, value) in ratios {
+        reply.bulk(name.as_bytes());
+        reply.double(value);
+    }
+    reply.number_field("fragmentation.bytes", resident as i64 - used as i64);
 }
 
 /// `LOLWUT`: Redis draws a picture. We only print the Redis version that we are compatible with.
