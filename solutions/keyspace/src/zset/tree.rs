@@ -318,26 +318,23 @@ impl Tree {
 
     /// Inserts a childless node into the subtree at `top`. Returns the subtree's new root.
     fn attach(&mut self, top: u32, new: SearchKey) -> u32 {
-        if top == NONE {
-            return new.index;
+        // Descend to the first node with a lower priority. The new node takes its place, and splits it.
+        let (mut below, mut parent) = (top, None);
+        while below != NONE && new.priority <= self.node(below).priority {
+            let is_left = self.is_before(new, self.node(below));
+            parent = Some((below, is_left));
+            let node = self.node_mut(below);
+            node.size += 1;
+            below = if is_left { node.left } else { node.right };
         }
-        let node = self.node(top);
-        if new.priority > node.priority {
-            let (left, right) = self.split(top, new);
-            let size = self.size(left) + self.size(right) + 1;
-            let node = self.node_mut(new.index);
-            (node.left, node.right, node.size) = (left, right, size);
-            return new.index;
-        }
-        if self.is_before(new, node) {
-            let left = self.attach(node.left, new);
-            let node = self.node_mut(top);
-            (node.left, node.size) = (left, node.size + 1);
-        } else {
-            let right = self.attach(node.right, new);
-            let node = self.node_mut(top);
-            (node.right, node.size) = (right, node.size + 1);
-        }
+        let size = self.size(below) + 1;
+        let (left, right) = self.split(below, new);
+        let node = self.node_mut(new.index);
+        (node.left, node.right, node.size) = (left, right, size);
+
+        let Some((parent, is_left)) = parent else { return new.index };
+        let node = self.node_mut(parent);
+        *(if is_left { &mut node.left } else { &mut node.right }) = new.index;
         top
     }
 

@@ -1,7 +1,6 @@
 //! The memory that is not data, which `INFO memory` and `MEMORY STATS` both report.
 
 use crate::node::Node;
-use crate::node::conn::{Conn, Kind};
 
 /// The parts of the used memory that do not hold the data set, in bytes.
 pub(super) struct MemoryOverhead {
@@ -21,14 +20,12 @@ impl MemoryOverhead {
         let backlog = if has_replicas { log.min(node.config.repl_backlog_size) } else { log };
 
         let replica_connections = node.replica_buffers();
-        let connections = node.conns.iter().filter(|conn| !matches!(conn.kind, Kind::Bus(_)));
-        let clients = connections.map(Conn::memory).sum::<usize>().saturating_sub(replica_connections);
 
         MemoryOverhead {
             startup: node.resource_usage.startup_memory(),
             backlog: backlog as u64,
             replicas: (replica_connections + log - backlog) as u64,
-            clients: clients as u64,
+            clients: node.conns.clients_memory() as u64,
             cluster_links: node.cluster_host.bus.memory(&node.conns) as u64,
             aof_buffer: node.persistence.aof.memory() as u64,
         }

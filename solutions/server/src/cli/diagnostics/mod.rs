@@ -89,6 +89,8 @@ pub(super) fn run(mut client: Client, diagnostics: &Diagnostics, options: &Diagn
         Diagnostics { scan: true, .. } => scan::print_keys(&mut client, options),
         Diagnostics { bigkeys: true, .. } => bigkeys::run(&mut client, bigkeys::By::Elements, options),
         Diagnostics { memkeys, memkeys_samples: samples, .. } if memkeys || samples.is_some() => {
+            // As in `redis-cli`, 0 stands for the server's default, and not for all elements.
+            let samples = samples.filter(|count| *count > 0);
             bigkeys::run(&mut client, bigkeys::By::Memory { samples }, options)
         }
         Diagnostics { hotkeys: true, .. } => hotkeys::run(&mut client, options),
