@@ -48,7 +48,7 @@ pub(super) struct Diagnostics {
     /// Find the biggest key of each type, by the memory it takes
     #[arg(long)]
     memkeys: bool,
-    /// Like --memkeys, sampling this many elements of each key (0: all)
+    /// Like --memkeys, sampling this many elements of each key (0: the default, 5)
     #[arg(long, value_name = "n")]
     memkeys_samples: Option<u64>,
     /// Find hot keys by their LFU counters (needs an LFU policy)
