@@ -281,7 +281,10 @@ impl Conns {
     /// Updates `clients_memory` after a connection has changed.
     #[inline]
     pub(crate) fn count_memory(&mut self, conn: &mut Conn) {
-        let memory = if matches!(conn.kind, Kind::Client) { conn.memory() } else { 0 };
+        // An evicted client stays in the table until its socket is closed, and must not cause another
+        // eviction.
+        let is_gone = conn.closing && conn.out.is_empty();
+        let memory = if matches!(conn.kind, Kind::Client) && !is_gone { conn.memory() } else { 0 };
         self.clients_memory -= std::mem::replace(&mut conn.counted_memory, memory);
         self.clients_memory += memory;
     }

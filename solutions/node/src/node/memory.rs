@@ -154,9 +154,9 @@ impl Node {
     /// Closes clients, largest first, until their total memory is within `limit`.
     #[cold]
     fn evict_clients(&mut self, limit: u64) {
-        let clients = self.conns.iter().filter(|conn| matches!(conn.kind, Kind::Client));
+        let clients = self.conns.iter().filter(|conn| conn.counted_memory > 0);
         let mut clients: Vec<(usize, ConnId, bool)> =
-            clients.map(|conn| (conn.memory(), conn.id, conn.no_evict)).collect();
+            clients.map(|conn| (conn.counted_memory, conn.id, conn.no_evict)).collect();
         let mut total: usize = clients.iter().map(|(size, ..)| size).sum();
         clients.sort_unstable();
         for (size, id, _) in clients.into_iter().rev().filter(|(.., stays)| !stays) {
