@@ -3,7 +3,7 @@
 use std::future::Future;
 use std::io;
 use std::net::{IpAddr, SocketAddr};
-use std::pin::Pin;
+use std::pin::{Pin, pin};
 use std::rc::Rc;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
@@ -158,9 +158,11 @@ impl Connection {
     }
 }
 
-/// Reschedules the task behind the other ready tasks.
+/// Reschedules the task for after the runtime has polled its sockets and timers. A task that woke itself
+/// would run many times before that, so a long pipeline would keep the other clients and the cluster bus
+/// waiting.
 fn yield_turn<T>(cx: &mut Context<'_>) -> Poll<T> {
-    cx.waker().wake_by_ref();
+    let _ = pin!(tokio::task::yield_now()).poll(cx);
     Poll::Pending
 }
 
