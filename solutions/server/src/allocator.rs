@@ -50,9 +50,9 @@ mod by_size {
             // SAFETY: see above.
             unsafe {
                 if layout.size() < LARGE {
-                    MiMalloc.dealloc(ptr, layout)
+                    MiMalloc.dealloc(ptr, layout);
                 } else {
-                    System.dealloc(ptr, layout)
+                    System.dealloc(ptr, layout);
                 }
             }
         }

@@ -274,7 +274,7 @@ impl Worker {
                 }
             }),
             FileEffect::Open { file, name } => {
-                self.open(file, name, |name| File::options().write(true).open(name))
+                self.open(file, name, |name| File::options().write(true).open(name));
             }
             FileEffect::Append { file, bytes, sync } => {
                 self.with(file, |open| self.shared.append(open, &bytes, sync));

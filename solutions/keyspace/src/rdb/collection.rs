@@ -5,7 +5,6 @@
 //! each element moves on to its table.
 
 use foldhash::fast::FixedState;
-use hashbrown::HashSet;
 
 use crate::intset::IntSet;
 use crate::packed::{Item, Run};
@@ -123,7 +122,8 @@ impl Collection {
     }
 }
 
+#[expect(clippy::disallowed_types, reason = "the set is never iterated, so its order does not matter")]
 fn are_distinct<'a>(mut items: impl ExactSizeIterator<Item = Item<'a>>, seed: u64) -> bool {
-    let mut seen = HashSet::with_capacity_and_hasher(items.len(), FixedState::with_seed(seed));
+    let mut seen = hashbrown::HashSet::with_capacity_and_hasher(items.len(), FixedState::with_seed(seed));
     items.all(|item| seen.insert(item))
 }

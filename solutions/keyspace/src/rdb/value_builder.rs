@@ -159,7 +159,7 @@ fn add_all<'a>(
                 to.push_score(match next("a member without a score")? {
                     Item::Int(number) => number as f64,
                     Item::Bytes(text) => parse_score(text).unwrap_or(f64::NAN),
-                })?
+                })?;
             }
             _ => {}
         }

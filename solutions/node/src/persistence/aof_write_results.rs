@@ -190,9 +190,9 @@ impl Context<'_> {
             failure.is_closed = false;
         }
         if aof.exists {
-            self.file(FileEffect::Open { file, name })
+            self.file(FileEffect::Open { file, name });
         } else {
-            self.create_increment(file, name)
+            self.create_increment(file, name);
         }
     }
 }
