@@ -17,8 +17,7 @@ impl Testbed {
         let words: Vec<&str> = heading.split(' ').collect();
         let flags = &words[1..];
         let servers = |kind, count| (0..count).map(|_| Server::start(kind, flags)).collect();
-        let mut testbed = Testbed::default();
-        testbed.servers = match words[0] {
+        let servers = match words[0] {
             "server" => servers(kind, 1),
             "pair" => servers(kind, 2),
             "member" => vec![Server::start_member(kind, flags)],
@@ -28,6 +27,7 @@ impl Testbed {
             "sentinels" => servers(Kind::Redis, size),
             other => bail!("unknown heading: {other}"),
         };
+        let mut testbed = Testbed { servers, ..Testbed::default() };
         let ports: Vec<u16> = testbed.servers.iter().map(Server::port).collect();
         if words[0] == "proxy" {
             redis_tool("nutcracker").context("nutcracker is not installed")?;
