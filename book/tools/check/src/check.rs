@@ -14,6 +14,7 @@ mod html;
 mod pairwise;
 mod parameters;
 mod quoted_errors;
+mod remedies;
 mod rendered;
 mod session_library;
 mod sessions;
@@ -57,7 +58,7 @@ pub enum Part {
     /// Every module's "Differences from Redis" section is on the page of differences.
     Differences,
     /// A session provokes each text that the troubleshooting page quotes, and follows each fix that
-    /// changes a node.
+    /// changes a node, and each remedy in "Edge cases".
     Quotes,
     /// No text for readers uses a coined word where Redis has its own term.
     Words,
@@ -148,7 +149,10 @@ pub fn run(workspace: &Workspace, options: &Options) -> Vec<Problem> {
                     .concat()
             }
             Part::Differences => generated_pages::check_differences(workspace),
-            Part::Quotes => [quoted_errors::check(workspace), fixes::check(workspace)].concat(),
+            Part::Quotes => {
+                [quoted_errors::check(workspace), fixes::check(workspace), remedies::check(workspace)]
+                    .concat()
+            }
             Part::Words => vocabulary::check(workspace),
             Part::Translations => translations::check(workspace, options.remark),
             Part::Traces => {
