@@ -60,7 +60,7 @@ export const CAUSES = {
         text: t("You can lose this zone today. But after one failover it holds another master, and then nothing can replace its masters. So check the zones after each failover, and move the master back."),
         section: "runbooks.html#switchover",
         incident: "zones",
-        cluster: { section: "runbooks.html#upgrade-cluster", symptom: "no-cluster-failover" },
+        cluster: { section: "runbooks.html#cluster-switchover", symptom: "no-cluster-failover" },
     },
     "fixed-address": {
         text: t("The client has a fixed address, so it does not follow the failover."),

@@ -34,14 +34,15 @@ function hostSteps(before, after) {
     return after.hosts.flatMap(host => {
         const old = before.hosts.find(({ name }) => name === host.name);
         const values = { host: host.name, role: roleName(host), zone: host.zone };
-        const nodeRunbook = isCluster ? "replace-cluster-node" : "replace-node";
+        // The runbooks that replace a node assume that it is dead.
+        const nodeRunbook = `${old?.down ? "replace" : "add"}-${isCluster ? "cluster-node" : "node"}`;
         const link = `runbooks.html#${host.role === "sentinel" ? "sentinels" : nodeRunbook}`;
         if (!old) return [{ text: t("Add {host} ({role}) in zone {zone}.", values), link }];
         if (old.down && !host.down) return [{ text: t("Start {host} again, or replace it in zone {zone}.", values), link }];
         if (old.zone === host.zone) return [];
         if (host.role !== "master") return [{ text: t("Add a replacement for {host} in zone {zone}, verify it, and only then remove {host}.", values), link }];
         const text = t("Add a replica of {host} in zone {zone}. When it has synchronised, fail over to it, and then remove {host}.", values);
-        return [{ text, link: `runbooks.html#${isCluster ? "upgrade-cluster" : "switchover"}` }];
+        return [{ text, link: `runbooks.html#${isCluster ? "cluster-switchover" : "switchover"}` }];
     });
 }
 

@@ -8,7 +8,7 @@ import { BUGS } from "../../../../src/play/deployment/bugs.js";
 import { CAUSES } from "../../../../src/play/deployment/causes.js";
 import { changesFor } from "../../../../src/play/deployment/changes.js";
 import { PRESETS, replicasOf, withRole } from "../../../../src/play/deployment/deployment.js";
-import { spread, withHost, withSettings, withoutHost } from "../../../../src/play/deployment/edits.js";
+import { spread, withHost, withSettings, withZone, withoutHost } from "../../../../src/play/deployment/edits.js";
 import { failuresOf } from "../../../../src/play/deployment/failures.js";
 import { toMarkdown } from "../../../../src/play/deployment/markdown.js";
 import { failoverObstacle } from "../../../../src/play/deployment/obstacles.js";
@@ -191,5 +191,15 @@ test("each advice has commands, or links to sections that exist", () => {
         const steps = changes.map(change => stepsFor(deployment, change.deployment, { addresses: new Map() }));
         assert.ok(steps[0].length, cause);
         steps.flat().filter(step => !step.commands).forEach(step => assertExists(step.link));
+    }
+});
+
+test("moving a live replica opens the steps that add a node, not those for a dead one", () => {
+    for (const [name, anchor] of [["sentinel-three-zones", "add-node"], ["cluster-no-replicas", "add-cluster-node"]]) {
+        const before = preset(name);
+        const [replica] = withRole(before, "replica");
+        const [{ link }] = stepsFor(before, withZone(before, replica, replica.zone % 3 + 1), { addresses: new Map() });
+        assert.equal(link, `runbooks.html#${anchor}`);
+        assertExists(link);
     }
 });
