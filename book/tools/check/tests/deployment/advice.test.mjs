@@ -173,7 +173,8 @@ test("the bugs have the versions of the book's table, and names that the engine 
 
 function assertExists(link) {
     const [page, anchor] = link.split(".html");
-    assert.ok(source(`${page}.md`).includes(anchor && `{${anchor}}`), link);
+    const markdown = source(`${page}.md`);
+    assert.ok(!anchor || markdown.includes(`{${anchor}}`) || markdown.includes(`id="${anchor.slice(1)}"`), link);
 }
 
 test("each cause links to sections that exist", () => {
@@ -195,7 +196,7 @@ test("each advice has commands, or links to sections that exist", () => {
 });
 
 test("moving a live replica opens the steps that add a node, not those for a dead one", () => {
-    for (const [name, anchor] of [["sentinel-three-zones", "add-node"], ["cluster-no-replicas", "add-cluster-node"]]) {
+    for (const [name, anchor] of [["sentinel-three-zones", "add-node"], ["cluster", "add-cluster-node"]]) {
         const before = preset(name);
         const [replica] = withRole(before, "replica");
         const [{ link }] = stepsFor(before, withZone(before, replica, replica.zone % 3 + 1), { addresses: new Map() });
