@@ -15,7 +15,8 @@ pub struct Account {
 
 impl Reader {
     /// Merges the logs, and draws the conclusions.
-    pub fn finish(self) -> Account {
+    pub fn finish(mut self) -> Account {
+        self.identify_sentinels();
         let timeline = analyse::timeline(self);
         let incidents = conclude::incidents(&timeline);
         Account { timeline, incidents }

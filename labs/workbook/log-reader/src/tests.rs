@@ -295,3 +295,31 @@ fn unreadable_lines_are_counted() {
     assert!(text.contains("Lines that could not be read: 2 of "), "{text}");
     assert!(!read(&[("a", "GET / HTTP/1.1\n")]).has_lines());
 }
+
+#[test]
+fn binary_data_is_refused_before_its_end() {
+    let mut rng = Rng::new(1);
+    let noise = Vec::from_iter((0..1 << 16).map(|_| rng.below(256) as u8));
+    for (pattern, count) in [(&[0][..], 80 << 20), (&[0xff], 2 << 20), (&noise, 32)] {
+        let bytes = pattern.repeat(count);
+        let mut input = &bytes[..];
+        let error = Reader::default().read("a", std::io::BufReader::new(&mut input)).unwrap_err();
+        assert!(error.to_string().contains("binary") && !input.is_empty(), "{error}");
+    }
+}
+
+#[test]
+fn a_run_of_nuls_hides_no_line() {
+    let before = log('S', &[(1, "Connection with master lost.")]);
+    let after = log('S', &[(2, "MASTER MODE enabled")]);
+    let expected = account(&[("a", format!("{before}{after}"))]);
+    let nuls = |megabytes: usize| "\0".repeat(megabytes << 20);
+    assert_eq!(account(&[("a", format!("{}{before}{}{after}", nuls(8), nuls(80)))]), expected);
+}
+
+#[test]
+fn a_long_text_may_precede_the_first_line() {
+    let text = format!("{}\n{}", "x".repeat(2 << 20), PARTITION[0].1);
+    assert!(read(&[("a", &text)]).has_lines());
+    assert!(read(&[("a", text.replace("xx", "x\0"))]).has_lines());
+}

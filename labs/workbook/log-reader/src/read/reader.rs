@@ -1,6 +1,6 @@
 //! Reads logs as streams, and keeps the lines that matter. Memory does not grow with the routine lines.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, BufRead, Read};
 
 use super::entry::{Counts, Entry, File, Process};
@@ -12,6 +12,11 @@ use super::{line_prefixes, messages};
 
 /// The rest of a longer line is skipped. Redis logs at most 1 KB in a line, and a collector adds its fields.
 const MAX_LINE: u64 = 64 * 1024;
+
+/// A file is refused if this many bytes of binary data, or of NULs, precede its first log line. NULs have a
+/// higher limit, because a crash can leave a run of them in a log.
+const MAX_BINARY: usize = 1 << 20;
+const MAX_NULS: usize = 64 << 20;
 
 /// The number of lines, and of their bytes, at which the older half is dropped.
 const MAX_ENTRIES: usize = 40_000;
@@ -46,24 +51,60 @@ impl Reader {
     /// Reads one log. `path` names its node, unless the lines have names of their own.
     ///
     /// # Errors
-    /// If the input cannot be read. Text that is not a log is only counted.
+    /// If the input cannot be read, or is binary data. Text that is not a log is only counted.
     pub fn read(&mut self, path: &str, mut input: impl BufRead) -> io::Result<()> {
         self.files.push(File { path: line::printable(path), has_notices: false });
         self.has_crash_report = false;
         self.heading = None;
         self.repeats = Repeats::default();
-        let mut bytes = Vec::new();
-        while input.by_ref().take(MAX_LINE).read_until(b'\n', &mut bytes)? > 0 {
-            if bytes.pop_if(|last| *last == b'\n').is_none() {
-                input.skip_until(b'\n')?;
+        let earlier_lines = self.counts.read;
+        let (mut bytes, mut binary, mut nuls, mut is_line_start) = (Vec::new(), 0, 0, true);
+        loop {
+            let has_lines = self.counts.read > earlier_lines;
+            if !has_lines && (binary > MAX_BINARY || nuls > MAX_NULS) {
+                return Err(io::Error::new(io::ErrorKind::InvalidData, "it is binary data, not a log"));
             }
-            match str::from_utf8(&bytes) {
-                Ok(text) if self.skips(text) => self.counts.read += 1,
-                _ => self.add(&String::from_utf8_lossy(&bytes)),
+            let run = leading_nuls(input.fill_buf()?);
+            if run > 0 {
+                input.consume(run);
+                nuls += run;
+                continue;
             }
+
             bytes.clear();
+            if input.by_ref().take(MAX_LINE).read_until(b'\n', &mut bytes)? == 0 {
+                return Ok(());
+            }
+            if !has_lines && is_binary(&bytes) {
+                binary += bytes.len();
+            }
+            // A run of NULs also ends a line that a crash has cut off.
+            let is_line_end = bytes.pop_if(|last| *last == b'\n').is_some() || bytes.ends_with(&[0; 4]);
+            if std::mem::replace(&mut is_line_start, is_line_end) {
+                match str::from_utf8(&bytes) {
+                    Ok(text) if self.skips(text) => self.counts.read += 1,
+                    _ => self.add(&String::from_utf8_lossy(&bytes)),
+                }
+            }
         }
-        Ok(())
+    }
+
+    /// Finds the sentinels among the processes whose lines have no role. They log a sentinel's events, and
+    /// none of a data node's.
+    pub(crate) fn identify_sentinels(&mut self) {
+        let (mut sentinels, mut data_nodes) = (BTreeSet::new(), BTreeSet::new());
+        for entry in self.entries.iter().filter(|entry| entry.role == Role::Unknown) {
+            match entry.event {
+                Event::Sentinel(_) => sentinels.insert(entry.process),
+                Event::Master(_) | Event::Replica(_) | Event::Cluster(_) => data_nodes.insert(entry.process),
+                _ => entry.message().starts_with("Sentinel ") && sentinels.insert(entry.process),
+            };
+        }
+        let sentinels = &sentinels - &data_nodes;
+        for entry in self.entries.iter_mut().filter(|entry| sentinels.contains(&entry.process)) {
+            entry.role = Role::Sentinel;
+            self.processes[entry.process].is_sentinel = true;
+        }
     }
 
     /// The fast path for nearly all lines of a large log: those that are routine.
@@ -182,6 +223,21 @@ impl Reader {
             self.entries[index].process = self.index_of(processes[self.entries[index].process].clone());
         }
     }
+}
+
+/// The number of NULs at the start. It compares whole blocks, because `cargo workbook` is not optimised.
+fn leading_nuls(bytes: &[u8]) -> usize {
+    const BLOCK: [u8; 4096] = [0; 4096];
+    if bytes.first() != Some(&0) {
+        return 0;
+    }
+    let blocks = bytes.chunks(BLOCK.len()).take_while(|block| *block == BLOCK).count() * BLOCK.len();
+    blocks + bytes[blocks..].iter().take_while(|byte| **byte == 0).count()
+}
+
+/// Whether a line has bytes that are unusual in text. Single NULs are usual, because UTF-16 has them.
+fn is_binary(line: &[u8]) -> bool {
+    line.ends_with(&[0; 4]) || line.iter().any(|byte| matches!(byte, 1..=6 | 14..=26 | 0xff))
 }
 
 /// Whether a raw message needs no closer look. Colours or JSON's escapes could hide another one in it.

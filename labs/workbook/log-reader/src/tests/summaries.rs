@@ -147,3 +147,21 @@ fn replicas_that_were_started_together_each_keep_one_name() {
     ]);
     assert_has(&text, &["chooses b as", "b did not become a master in time"], &["10.0.0."]);
 }
+
+#[test]
+fn a_sentinels_log_needs_no_notices() {
+    let text = default_view(&[("s1", warnings('X', &[(1, DOWN)]))]);
+    assert_has(&text, &["10.0.0.1:6379"], &["loglevel warning"]);
+}
+
+#[test]
+fn a_sentinel_is_recognised_without_its_role_letter() {
+    let id = format!("Sentinel ID is {:040}", 1);
+    let lines = [(0, id.as_str()), (90, DOWN), (91, "+odown master shop 10.0.0.1 6379 #quorum 2/2")];
+    let lines = warnings('X', &lines);
+    let expected = default_view(&[("s1", lines.clone())]);
+    assert_has(&expected, &["troubleshooting.html#no-failover"], &[]);
+    for prefix in ["[7] ", ""] {
+        assert_eq!(default_view(&[("s1", lines.replace("7:X ", prefix))]), expected);
+    }
+}

@@ -134,7 +134,8 @@ fn notes(timeline: &Timeline, incidents: &[Incident]) -> Vec<String> {
         return notes;
     }
 
-    let terse = listed(logs.iter().filter(|log| !log.has_notices).map(|log| &log.name));
+    // A sentinel logs recoveries and failovers as warnings.
+    let terse = listed(logs.iter().filter(|log| !log.has_notices && !log.is_sentinel).map(|log| &log.name));
     if !terse.is_empty() {
         notes.push(format!("There are no notices from {terse}, as with “loglevel warning”. So a recovery or a failover may be missing here."));
     }
