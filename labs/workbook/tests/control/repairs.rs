@@ -21,8 +21,8 @@ fn advice_of(screen: &str) -> Vec<&str> {
 
 #[test]
 #[ignore = "uses the book's ports"]
-fn four_commands_replace_a_crashed_master_and_keep_its_keys() {
-    for (options, last) in [("pair --with-redis", 7001), ("tree", 7004)] {
+fn a_few_commands_replace_a_crashed_master_and_keep_its_keys() {
+    for (options, last, count) in [("pair --with-redis", 7001, 4), ("tree", 7004, 5)] {
         let script = format!(
             "cargo workbook cluster up --shape {options} > log; ha-cli -p 7000 SET a kept
             await kept ha-cli -p {last} GET a; cargo workbook cluster kill master
@@ -31,7 +31,7 @@ fn four_commands_replace_a_crashed_master_and_keep_its_keys() {
         );
         let screen = expect(&script, &["Writes fail", "Writes are accepted by replica"]);
         let commands = Vec::from_iter(advice_of(&screen).into_iter().filter(|line| !line.ends_with(':')));
-        assert_eq!((commands[0], commands.len()), ("cargo workbook cluster copy", 4), "{screen}");
+        assert_eq!((commands[0], commands.len()), ("cargo workbook cluster copy", count), "{screen}");
     }
 }
 
@@ -64,12 +64,36 @@ fn a_split_brain_with_keys_on_both_sides_gets_a_fresh_start_after_a_copy() {
 
 #[test]
 #[ignore = "uses the book's ports"]
-fn a_suspended_replica_is_resumed_and_copied_before_its_master_restarts() {
+fn a_suspended_replica_is_resumed_and_promoted_before_its_master_restarts() {
     let script = "
         cargo workbook cluster up > log; ha-cli -p 7000 SET key kept; await kept ha-cli -p 7001 GET key
         kill -STOP $(cat target/cluster/replica.pid); small kill master; small status
-        obey; follow 'cargo workbook cluster up'; grep -q kept target/cluster/copies/2/replica.rdb";
-    expect(script, &["cluster copy", "kill -CONT", "cluster up"]);
+        grep 'cluster up' screen && false
+        obey; small status; obey; await kept ha-cli -p 7000 GET key";
+    expect(script, &["cluster copy", "kill -CONT", "next step", "REPLICAOF NO ONE", "cluster up"]);
+}
+
+#[test]
+#[ignore = "uses the book's ports"]
+fn an_empty_relay_above_the_only_keys_gets_a_fresh_start_after_a_copy() {
+    let script = "
+        cargo workbook cluster up --shape chain > log
+        ha-cli -p 7000 SET key kept; await kept ha-cli -p 7004 GET key
+        cargo workbook cluster kill master replica-1 > log; cargo workbook cluster up replica-1 > log
+        small status; obey; grep -q kept target/cluster/copies/*/replica-2.rdb";
+    let screen = advice::expect(script, &["Writes fail", FRESH_START, "Writes are accepted by master"]);
+    assert!(!screen.contains("REPLICAOF") && !screen.contains("To restart"), "{screen}");
+}
+
+#[test]
+#[ignore = "uses the book's ports"]
+fn a_partition_heals_and_a_replica_is_promoted_before_an_empty_master_restarts() {
+    let script = "
+        cargo workbook cluster up > log; ha-cli -p 7000 SET key kept; await kept ha-cli -p 7001 GET key
+        cargo workbook cluster partition replica > log; cargo workbook cluster kill master > log
+        small status; grep 'cluster up' screen && false
+        follow 'cargo workbook cluster heal'; small status; obey; await kept ha-cli -p 7000 GET key";
+    expect(script, &["cluster heal", "REPLICAOF NO ONE"]);
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! Breaks running nodes at random, and then types what `cluster status` advises until the nodes are healthy.
-//! Every value that a node had before the advice must end on a node or in a copy.
+//! Every value that a node had before the advice must end on a node or in a copy, and no repair may leave the
+//! nodes without any key.
 //!
 //! - `HA_SEED`: the first seed. Without `HA_SEEDS`, only this one is played.
 //! - `HA_SEEDS`: the number of seeds.
@@ -232,6 +233,7 @@ impl<'w> Run<'w> {
             if !commands.iter().all(is_safe) && commands[0] != COPY {
                 return Err("the advice does not begin with a copy".into());
             }
+            let had_keys = !commands.iter().any(|command| command == DOWN) && self.has_keys_in_memory();
             for command in commands {
                 if self.shell(&command).contains(FAILED) {
                     return Err(format!("the advice `{command}` fails"));
@@ -239,6 +241,11 @@ impl<'w> Run<'w> {
             }
             self.await_replication()?;
             screen = self.await_advice_or_health()?;
+
+            // In a cluster, keys also go when their slots have passed to another shard.
+            if had_keys && !self.is_cluster() && !self.has_keys_in_memory() {
+                return Err("the advice has made an empty node the master of those with keys".into());
+            }
 
             let copies = contents(&self.workbook.root.join(self.folder()).join("copies"));
             let kept = self.writes_in(&(self.nodes_data() + &copies));
@@ -303,6 +310,11 @@ impl<'w> Run<'w> {
             thread::sleep(Duration::from_millis(100));
         }
         Err(error.into())
+    }
+
+    fn has_keys_in_memory(&self) -> bool {
+        let keys = |node| self.ask(node, "KEYS *")?.into_list().ok();
+        (0..self.names.len()).filter_map(keys).any(|keys| !keys.is_empty())
     }
 
     /// The keys in the running nodes' memory, and the files that the crashed nodes will load.

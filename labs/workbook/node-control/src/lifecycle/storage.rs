@@ -15,10 +15,10 @@ use crate::topology::{Node, Plan};
 const CONFIG_FILE: &str = "redis.conf";
 
 /// A node's snapshot, in its directory.
-const SNAPSHOT_FILE: &str = "dump.rdb";
+pub(crate) const SNAPSHOT_FILE: &str = "dump.rdb";
 
 /// A durable node's AOF, in its directory.
-const AOF_FOLDER: &str = "appendonlydir";
+pub(crate) const AOF_FOLDER: &str = "appendonlydir";
 
 pub(crate) const DELETED: &str = "Deleted the nodes' data. Their logs stay until new nodes start.";
 

@@ -1,14 +1,19 @@
 //! What `cluster status` tells the reader to type. Each command must work in the state that was observed.
 //!
-//! Nothing here decides which keys are in danger. `up` and `heal` copy all nodes by themselves, and advice
-//! with any other command begins with `cluster copy`. A state without a simple repair gets a fresh start.
+//! `up` and `heal` copy all nodes by themselves, and advice with any other command begins with a copy. No
+//! repair makes a node without keys the master of one that has some. A state without a simple repair gets a
+//! fresh start.
 
+mod empty_master;
 mod replication;
+mod restart;
 #[cfg(test)]
 mod tests;
 
 use repository::repo::Repo;
 
+use self::empty_master::Forecast;
+use self::restart::Restart;
 use super::availability::{self, Availability, Refusal, Writes};
 use super::node_status::{NodeStatus, Unavailable, clause, other_members};
 use super::table::StatusTable;
@@ -29,6 +34,8 @@ const BY_HAND: &str = "repeat your own command, in the same folder.";
 pub(crate) const NEXT_STEP: &str = "For the next step: cargo workbook cluster status";
 
 const WAIT: &str = "The nodes may repair this soon: cargo workbook cluster status --watch";
+
+const HEAL: &str = "The network is partitioned. To heal it: cargo workbook cluster heal";
 
 enum Step {
     /// Text without a command that changes a node, or only with `up` or `heal`.
@@ -55,20 +62,36 @@ pub(crate) fn lines(
     let mut steps = Vec::from_iter(resume_silent(nodes).map(Step::AfterCopy));
     if plan.is_some() {
         steps.extend(nodes.iter().find_map(|one| remove_password(&client, one)));
-        steps.extend(monitor(&client, nodes));
     }
 
+    let forecast = Forecast::new(nodes, |one| Restart::of(repo, &one.node));
+    steps.extend(plan.and_then(|_| monitor(&client, nodes, &forecast)));
+
+    let reconnects = subject.is_partitioned() || nodes.iter().any(NodeStatus::is_down);
     let may_change_roles =
         plan.is_some() && !has_failover(nodes) && !subject.is_partitioned() && !table.has_port_conflict;
-    match replication::repair(&client, nodes).filter(|_| may_change_roles) {
+    match replication::repair(&client, nodes, &forecast).filter(|_| may_change_roles) {
         Some(repair) => {
             let heading = format!("Then make {} the only master, whose keys the others take:", repair.master);
             steps.push(Step::AfterCopy(commands(&heading, &repair.commands)));
         }
-        None => steps.extend(restarts(repo, plan.is_some(), table)),
-    }
-    if subject.is_partitioned() {
-        steps.push(Step::Safe("The network is partitioned. To heal it: cargo workbook cluster heal".into()));
+        None if reconnects && forecast.erases_keys() => {
+            // If only the restart is harmful, healing may open the way to a promotion.
+            let stays_down = |one: &NodeStatus| Restart { has_keys: None, ..Restart::of(repo, &one.node) };
+            if subject.is_partitioned() && !Forecast::new(nodes, stays_down).erases_keys() {
+                steps.push(Step::Safe(HEAL.into()));
+            }
+            // A node that is suspended or locked must answer first, so that its keys are known and copied.
+            if steps.is_empty() {
+                let may_recover = has_failover(nodes) && !subject.is_partitioned();
+                return errors(nodes).chain([start_again(plan, may_recover)]).collect();
+            }
+            steps.push(Step::Safe(NEXT_STEP.into()));
+        }
+        None => {
+            steps.extend(restarts(repo, plan.is_some(), table));
+            steps.extend(subject.is_partitioned().then(|| Step::Safe(HEAL.into())));
+        }
     }
 
     // Turning a safeguard off is the last resort, because the repairs above may satisfy it.
@@ -78,7 +101,9 @@ pub(crate) fn lines(
         }));
     }
     if steps.is_empty() {
-        steps.extend(plan.and_then(|_| nodes.iter().find_map(|one| restart_with_usual_options(repo, one))));
+        steps.extend(
+            plan.and_then(|_| nodes.iter().find_map(|one| restart_with_usual_options(repo, one, nodes))),
+        );
     }
     if steps.is_empty() {
         return errors(nodes).chain(fresh_start(plan, nodes, verdict, is_after_up)).collect();
@@ -135,17 +160,21 @@ fn fresh_start(
         return vec![WAIT.into(), "If they do not, run `cargo workbook cluster status` again.".into()];
     }
 
+    let damage = damage.filter(|damage| *damage != verdict.detail).map(|damage| format!("{damage}."));
+    damage.into_iter().chain([start_again(plan, may_recover)]).collect()
+}
+
+/// The commands of a fresh start.
+fn start_again(plan: Option<&Plan>, may_recover: bool) -> String {
     let Some(plan) = plan else {
         let heading = "If the section does not intend this, copy the servers, and run its first line again:";
-        return vec![commands(heading, &[COPY.into()])];
+        return commands(heading, &[COPY.into()]);
     };
     let heading = match may_recover {
         true => &format!("{WAIT}\nIf they do not, start again with empty nodes:"),
         false => "There is no simple repair. To start again with empty nodes:",
     };
-    let start_again = commands(heading, &[COPY.into(), "cargo workbook cluster down".into(), plan.command()]);
-    let damage = damage.filter(|damage| *damage != verdict.detail).map(|damage| format!("{damage}."));
-    damage.into_iter().chain([start_again]).collect()
+    commands(heading, &[COPY.into(), "cargo workbook cluster down".into(), plan.command()])
 }
 
 /// The first error that a node returns.
@@ -158,17 +187,22 @@ fn errors(nodes: &[NodeStatus]) -> impl Iterator<Item = String> {
 }
 
 /// If a node that the reader has started returns an error, the cause may be the reader's own options.
-fn restart_with_usual_options(repo: &Repo, one: &NodeStatus) -> Option<Step> {
+fn restart_with_usual_options(repo: &Repo, one: &NodeStatus, nodes: &[NodeStatus]) -> Option<Step> {
     let has_error = matches!(one.answer, Err(Unavailable::Error(_)));
     let is_by_hand = one.node.process_name.is_none() && pid_files::started(repo, &one.node).is_none();
     let name = &one.node.name;
     let heading = format!("{name} was started by hand. To restart it with the usual options:");
     let restart = [format!("cargo workbook cluster kill {name}"), UP.into()];
-    (has_error && is_by_hand).then(|| Step::AfterCopy(commands(&heading, &restart)))
+    let erases_keys = || {
+        let Restart { master, has_keys } = Restart::of(repo, &one.node);
+        let is_empty_master = one.node.watches.is_none() && master.is_none() && has_keys == Some(false);
+        is_empty_master && nodes.iter().any(|other| other.keys() > Some(0))
+    };
+    (has_error && is_by_hand && !erases_keys()).then(|| Step::AfterCopy(commands(&heading, &restart)))
 }
 
 /// How to give a sentinel its master again after `SENTINEL REMOVE`.
-fn monitor(client: &str, nodes: &[NodeStatus]) -> Option<Step> {
+fn monitor(client: &str, nodes: &[NodeStatus], forecast: &Forecast<'_>) -> Option<Step> {
     let monitors_nothing = |one: &&NodeStatus| {
         one.node.watches.is_some()
             && matches!(one.answer, Err(Unavailable::Error(_)))
@@ -177,6 +211,9 @@ fn monitor(client: &str, nodes: &[NodeStatus]) -> Option<Step> {
     };
     let Node { name, port, .. } = &nodes.iter().find(monitors_nothing)?.node;
     let [master] = Vec::from_iter(nodes.iter().filter(|one| one.is_master()))[..] else { return None };
+    if forecast.is_empty_unlike_another(master) {
+        return None;
+    }
 
     let heading = format!("To make {name} monitor {} again:", master.node.name);
     let monitor =

@@ -290,7 +290,8 @@ impl<'s> ClusterTable<'s> {
         let healthy = cluster_view::slots(best.rows.iter().filter(|row| row.trouble().is_none())).len();
         let mut text = format!("{owned} of {SLOTS} assigned");
         if healthy < owned {
-            text += &format!(", {} on unreachable masters", owned - healthy);
+            let viewer = best.own().map_or("one member".into(), |row| self.name(row));
+            text += &format!(", {} on masters unreachable from {viewer}", owned - healthy);
         }
         let text = if healthy == usize::from(SLOTS) { text.normal() } else { text.red() };
         vec![format!("Slots  {bar}  {text}"), format!("Epoch  {}", best.current_epoch)]

@@ -1,6 +1,7 @@
 //! How nodes without automatic failover get back to one master.
 
 use super::UP;
+use super::empty_master::Forecast;
 use crate::status::node_status::NodeStatus;
 
 /// Commands that leave one master, with all other nodes below it.
@@ -9,8 +10,13 @@ pub(super) struct Repair<'a> {
     pub(super) commands: Vec<String>,
 }
 
-/// `None` if no role has to change, or if it is not clear which node should be the master.
-pub(super) fn repair<'a>(client: &str, nodes: &'a [NodeStatus]) -> Option<Repair<'a>> {
+/// `None` if no role has to change, if it is not clear which node should be the master, or if that node is
+/// empty and would erase the keys of another.
+pub(super) fn repair<'a>(
+    client: &str,
+    nodes: &'a [NodeStatus],
+    forecast: &Forecast<'_>,
+) -> Option<Repair<'a>> {
     let is_known = |one: &NodeStatus| {
         let follows_outsider = master_port(one).is_some() && above(one, nodes).is_none();
         (one.answer.is_ok() || one.is_down()) && !follows_outsider
@@ -19,18 +25,27 @@ pub(super) fn repair<'a>(client: &str, nodes: &'a [NodeStatus]) -> Option<Repair
         return None;
     }
 
-    let master = choose_master(nodes)?;
+    let master = choose_master(nodes).filter(|master| !forecast.is_empty_unlike_another(master))?;
     let port = master.node.port;
     let roots = roots(nodes, port);
     if master.is_master() && roots.is_empty() {
         return None;
     }
 
+    // Replicas with keys must not wait below a master that is empty when their link returns.
+    let must_move = |one: &&NodeStatus| {
+        let next = |one: &&NodeStatus| above(one, nodes).filter(|_| one.node.port != port);
+        let top = std::iter::successors(Some(*one), next).take(nodes.len() + 1).last().unwrap_or(one);
+        is_orphan(one, nodes) && top.node.port != port && forecast.is_empty_unlike_another(top)
+    };
+    let follow = |replica: u16| format!("{client} -p {replica} REPLICAOF 127.0.0.1 {port}");
+
     // The promotion comes first, because a restarted master would overwrite the replica.
     let mut commands = Vec::new();
     commands.extend((!master.is_master()).then(|| format!("{client} -p {port} REPLICAOF NO ONE")));
+    commands.extend(nodes.iter().filter(must_move).map(|one| follow(one.node.port)));
     commands.extend(nodes.iter().any(NodeStatus::is_down).then(|| UP.to_owned()));
-    commands.extend(roots.iter().map(|root| format!("{client} -p {root} REPLICAOF 127.0.0.1 {port}")));
+    commands.extend(roots.into_iter().map(follow));
     Some(Repair { master: &master.node.name, commands })
 }
 
@@ -38,9 +53,7 @@ pub(super) fn repair<'a>(client: &str, nodes: &'a [NodeStatus]) -> Option<Repair
 fn choose_master(nodes: &[NodeStatus]) -> Option<&NodeStatus> {
     let masters = Vec::from_iter(nodes.iter().filter(|one| one.is_master()));
     if masters.is_empty() {
-        let is_orphan =
-            |one: &&NodeStatus| !one.is_down() && above(one, nodes).is_some_and(NodeStatus::is_down);
-        return nodes.iter().rev().filter(is_orphan).max_by_key(|one| one.offset());
+        return nodes.iter().rev().filter(|one| is_orphan(one, nodes)).max_by_key(|one| one.offset());
     }
 
     // If all are empty, take the last. The first node restarts as a master, whereas another was promoted.
@@ -49,6 +62,10 @@ fn choose_master(nodes: &[NodeStatus]) -> Option<&NodeStatus> {
         [master] => Some(master),
         _ => None,
     }
+}
+
+fn is_orphan(one: &NodeStatus, nodes: &[NodeStatus]) -> bool {
+    !one.is_down() && above(one, nodes).is_some_and(NodeStatus::is_down)
 }
 
 /// The port of the node's master: as reported, or as configured if the node is down.

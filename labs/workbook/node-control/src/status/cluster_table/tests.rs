@@ -109,3 +109,11 @@ fn unreachable_nodes_and_replication_cycles_are_drawn() {
         assert_eq!(text.matches(&format!("node-{number}  ")).count(), 1, "{text}");
     }
 }
+
+#[test]
+fn the_slot_bar_says_from_where_a_master_is_unreachable() {
+    let mut views = views();
+    views[0].as_mut().unwrap().rows[5].connected = false;
+    let text = drawn(views, None);
+    assert!(text.contains("5462 on masters unreachable from node-0"), "{text}");
+}
