@@ -233,7 +233,9 @@ impl<'w> Run<'w> {
             if !commands.iter().all(is_safe) && commands[0] != COPY {
                 return Err("the advice does not begin with a copy".into());
             }
-            let had_keys = !commands.iter().any(|command| command == DOWN) && self.has_keys_in_memory();
+            // `kill` names `up` without looking at the other nodes, so only a screen with their rows counts.
+            let is_repair = screen.lines().any(is_row) && !commands.iter().any(|command| command == DOWN);
+            let had_keys = is_repair && self.has_keys_in_memory();
             for command in commands {
                 if self.shell(&command).contains(FAILED) {
                     return Err(format!("the advice `{command}` fails"));
@@ -390,9 +392,12 @@ fn key(number: usize) -> String {
     format!("<{number}>key")
 }
 
+fn is_row(line: &str) -> bool {
+    line.contains(" 127.0.0.1:") || line.contains(" port  role ")
+}
+
 /// The commands above the nodes, from the top.
 fn commands(screen: &str) -> Vec<String> {
-    let is_row = |line: &str| line.contains(" 127.0.0.1:") || line.contains(" port  role ");
     let command = |line: &str| {
         let inline = [UP, HEAL].into_iter().find(|command| line.ends_with(command));
         line.strip_prefix("      ").or(inline).map(String::from)
