@@ -19,9 +19,9 @@ use core_types::Rng;
 use crate::cluster::LINK_DOWN;
 use crate::workbook::Workbook;
 
-/// The seeds of a push: a pair with real Redis, sentinels that demote a promoted replica, and a cluster in
-/// which a master has taken over the slots of a crashed shard.
-const FIXED_SEEDS: [u64; 3] = [5, 36, 13];
+/// The seeds of a push: a pair with real Redis, sentinels that demote a promoted replica, a cluster in which
+/// a master has taken over the slots of a crashed shard, and a chain with an empty node above the only keys.
+const FIXED_SEEDS: [u64; 4] = [5, 36, 13, 50];
 
 /// How many seeds are played at once, each on its own ports. They mostly wait for the nodes' timers.
 const CONCURRENCY: u16 = 6;
@@ -142,6 +142,15 @@ impl<'w> Run<'w> {
             self.write_to_some_nodes();
             self.await_replication()?;
             screen.clear();
+        }
+
+        // Random steps seldom leave an empty node above others, because they write to it.
+        if self.seed % 6 == 2 {
+            for node in self.running().into_iter().filter(|node| *node < 2) {
+                self.shell(&format!("cargo workbook cluster kill {}", self.names[node]));
+            }
+            screen = self.shell(&format!("cargo workbook cluster up {}", self.names[1]));
+            self.await_replication()?;
         }
         Ok(screen)
     }
