@@ -220,7 +220,8 @@ fn every_printed_value_can_be_parsed_again() {
         }
     }
     again.inert.clear();
-    assert_eq!(again, config);
+    // Where a value came from is not printed.
+    assert_eq!(again, Config { requirepass_flag: None, ..config });
 }
 
 #[test]
