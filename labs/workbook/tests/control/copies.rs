@@ -67,7 +67,7 @@ fn a_failed_copy_stops_the_command() {
         cargo workbook cluster status"
     );
     let failures = ["cannot copy the nodes", "copy has failed", "up has failed", "heal has failed"];
-    expect(&script, &[&["no nodes"][..], &failures, &["master is down", "is partitioned"]].concat());
+    expect(&script, &[&["no nodes"][..], &failures, &["no master answers", "is partitioned"]].concat());
 }
 
 #[test]
