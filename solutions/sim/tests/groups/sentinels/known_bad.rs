@@ -119,7 +119,9 @@ fn configuration_is_forgotten(seed: u64) -> Result<(), Broken> {
     run.only_the_master_dies(&mut world)?;
     world.run_for(Millis::from_secs(5))?;
     world.order(SENTINEL, &format!("SENTINEL REMOVE {NAME}"))?;
-    world.order(SENTINEL, &format!("SENTINEL MONITOR {NAME} {} {} 2", MASTER.ip(), PORT)).map(drop)
+    world.order(SENTINEL, &format!("SENTINEL MONITOR {NAME} {} {} 2", MASTER.ip(), PORT))?;
+    // The second command waits until the sentinel has saved the first.
+    world.run_for(Millis::from_secs(1))
 }
 
 fn id_is_not_saved(seed: u64) -> Result<(), Broken> {
