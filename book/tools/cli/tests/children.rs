@@ -15,6 +15,9 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 /// A build that outlasts [`TIMEOUT`].
 const LONG_BUILD: &str = "echo compiling >&2; exec sleep 60";
 
+/// What `cargo metadata` prints.
+const METADATA: &str = r#"echo '{"target_directory":"target","build_directory":"target"}'"#;
+
 /// Waits until the server has a second child, which is the watchdog of this one.
 const AWAIT_WATCHDOG: &str = r#"
 for try in $(seq 200); do
@@ -34,7 +37,9 @@ impl Server {
     fn start(arguments: &[&str], script: &str) -> Server {
         let folder = tempfile::tempdir().unwrap();
         fs::create_dir_all(folder.path().join("book/po")).unwrap();
-        for (file, text) in [("book/book.toml", ""), ("book/po/zh-CN.po", ""), ("run", script)] {
+        let files =
+            [("book/book.toml", ""), ("book/po/zh-CN.po", ""), ("metadata", METADATA), ("run", script)];
+        for (file, text) in files {
             fs::write(folder.path().join(file), text).unwrap();
         }
 

@@ -64,7 +64,7 @@ fn the_command_under_the_pointer_can_be_copied_alone() {
          } texts",
     );
     let [continued, typed] = [0, 1].map(|index| copied[index].as_str().unwrap());
-    assert!(continued.starts_with("ha-cli --cluster ") && continued.contains(" \\\n"), "{copied}");
+    assert!(continued.starts_with("ha-server --port 7100 ") && continued.contains(" \\\n"), "{copied}");
     assert_eq!((typed, copied.get(2)), ("READONLY", None));
     reader.assert_no_errors();
 }
