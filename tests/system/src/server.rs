@@ -2,6 +2,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, ExitStatus};
 
 use core_types::Frame;
+use supervisor::release::Release;
 
 use crate::process::Process;
 use crate::reply::info_field;
@@ -285,6 +286,9 @@ fn command(kind: Kind, prelude: Option<&str>, port: u16, dir: &Path, flags: &[St
     }
     command.args(["--port", &port.to_string(), "--save", "", "--dir"]).arg(dir);
     command.args(["--bind", "127.0.0.1", "--repl-diskless-sync-delay", "0", "--enable-debug-command", "yes"]);
+    if kind != Kind::Ours && flags.iter().any(|flag| flag == "--cluster-enabled") {
+        command.args(Release::of(&kind.program()).expect("a server has a version").cluster_flags());
+    }
     command.args(flags);
     command
 }

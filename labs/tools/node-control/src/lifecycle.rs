@@ -16,6 +16,7 @@ use log_reader::log_tail;
 use processes::Signal;
 use repository::Repo;
 use supervisor::client::{info, local};
+use supervisor::release::Release;
 use supervisor::wait::wait_until;
 
 use crate::discovery::pid_files::{orphans, pid_path, running, write_pid_file};
@@ -56,6 +57,9 @@ pub(crate) fn command(repo: &Repo, program: &Path, node: &Node) -> Result<Comman
     command.args(["--repl-diskless-sync-delay", "0"]);
     if node.in_cluster {
         command.args(cluster_members::FLAGS);
+        if node.is_redis {
+            command.args(Release::of(program)?.cluster_flags());
+        }
     }
     Ok(command)
 }

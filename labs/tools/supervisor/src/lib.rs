@@ -8,6 +8,7 @@ mod deadline;
 pub mod open_files;
 mod ports;
 mod process;
+pub mod release;
 mod start_failure;
 pub mod wait;
 

@@ -7,7 +7,7 @@ use anyhow::{Context, Result, ensure};
 
 use super::{Options, sessions};
 use crate::selection::Selection;
-use crate::session::{Cost, Programs};
+use crate::session::{Cost, Programs, installed_releases};
 use book_preprocessor::data::{Cell, Column, Measured, Recording, Table, Unit};
 use book_preprocessor::session::{Action, REAL_SERVERS};
 use book_preprocessor::workspace::Workspace;
@@ -18,8 +18,9 @@ const LABELS: [&str; 3] = ["Redis 7.0", "Redis 8", "Valkey 9"];
 /// Measures the table, and returns its file. Fails if a server is not installed, or a session fails.
 pub fn write(workspace: &Workspace) -> Result<PathBuf> {
     let programs = Programs::find(&workspace.root)?;
-    let version = |server| programs.version(server).with_context(|| format!("{server} is not installed"));
-    let [old, redis, valkey] = REAL_SERVERS.map(version);
+    let releases = installed_releases();
+    let release = |server| releases.get(server).with_context(|| format!("{server} is not installed"));
+    let [old, redis, valkey] = REAL_SERVERS.map(release);
     let measured = Measured {
         command: "cargo book record --costs".into(),
         machine: format!(
@@ -27,7 +28,7 @@ pub fn write(workspace: &Workspace) -> Result<PathBuf> {
             std::thread::available_parallelism()?,
             std::env::consts::OS.replace("linux", "Linux")
         ),
-        with: format!("Redis {}, Redis {} and Valkey {}", old?, redis?, valkey?),
+        with: format!("{}, {} and {}", old?, redis?, valkey?),
         date: chrono::Local::now().date_naive().to_string(),
     };
     let (on, only) = (REAL_SERVERS.map(String::from).into(), Selection(vec!["runbooks".into()]));

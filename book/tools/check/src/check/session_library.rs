@@ -178,16 +178,17 @@ impl SessionLibrary {
         pairwise::pairwise(&sessions.flat_map(Session::trait_lists).collect::<Vec<_>>())
     }
 
-    /// The steps that `session` takes on `server`, with its first combination of traits.
+    /// The steps that `session` takes on any version of `server`, with its first combination of traits.
     pub(super) fn script(&self, session: &Session, server: &str) -> Result<Script, Problem> {
-        self.script_with(session, server, &self.combinations(session)[0])
+        self.script_with(session, server, None, &self.combinations(session)[0])
     }
 
-    /// The steps that `session` takes on `server`, with these traits.
+    /// The steps that `session` takes on this version of `server`, with these traits.
     pub(super) fn script_with(
         &self,
         session: &Session,
         server: &str,
+        version: Option<&[u32]>,
         traits: &[&str],
     ) -> Result<Script, Problem> {
         let is_this =
@@ -200,6 +201,7 @@ impl SessionLibrary {
             library: self,
             name: &session.name,
             server,
+            version,
             traits,
             spans,
             script: Script::default(),
@@ -214,6 +216,7 @@ struct Expansion<'a> {
     library: &'a SessionLibrary,
     name: &'a str,
     server: &'a str,
+    version: Option<&'a [u32]>,
     traits: &'a [&'a str],
     /// The code spans that the commands may quote.
     spans: Vec<&'a str>,
@@ -234,9 +237,10 @@ impl Expansion<'_> {
         replacements: &[(String, String)],
         depth: usize,
     ) -> Result<(), Problem> {
-        let server = self.server;
-        let applies = |block: &&Block| block.servers().is_none_or(|all| all.iter().any(|one| one == server));
-        for block in session.blocks.iter().filter(applies) {
+        for block in &session.blocks {
+            if !block.runs_on(self.server, self.version) {
+                continue;
+            }
             let block = &block
                 .replaced(replacements)
                 .map_err(|error| Problem::new(&session.file, error.line, error.what))?;

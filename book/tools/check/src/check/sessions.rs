@@ -8,10 +8,11 @@ use std::sync::Mutex;
 use super::session_library::{Script, Session, SessionLibrary};
 use super::{Options, exemptions, pairwise, read};
 use crate::selection::Selection;
-use crate::session::{Cost, Edit, Outcome, Programs, Runner, uses_library};
+use crate::session::{Cost, Edit, Outcome, Programs, Runner, installed_releases, uses_library};
 use book_preprocessor::problem::Problem;
 use book_preprocessor::session::OUR_SERVER;
 use book_preprocessor::workspace::Workspace;
+use supervisor::release::Release;
 
 /// The number of sessions that run in parallel. They mostly wait for timers, and each has its own ports and
 /// folder.
@@ -24,6 +25,8 @@ struct Run<'a> {
     name: String,
     script: Script,
     server: &'a str,
+    /// The installed release of `server`, if the session's `#on` asks for other versions.
+    excluded: Option<Release>,
     /// Whether `server` replaces the server in the commands. A chapter's session runs as it is printed.
     replaces: bool,
     /// Whether the output must be exactly the page's.
@@ -96,6 +99,7 @@ pub(super) fn run(workspace: &Workspace, options: &Options, wanted: fn(&Script) 
 /// The runs that the options select.
 fn plan<'a>(library: &'a SessionLibrary, options: &'a Options, problems: &mut Vec<Problem>) -> Vec<Run<'a>> {
     let asked: Vec<&str> = options.on.iter().map(String::as_str).collect();
+    let releases = installed_releases();
     let mut runs = Vec::new();
     let variants = library.standalone().flat_map(|session| {
         select(library, session, options).into_iter().map(move |(name, traits)| (session, name, traits))
@@ -114,8 +118,15 @@ fn plan<'a>(library: &'a SessionLibrary, options: &'a Options, problems: &mut Ve
         let exact = named.is_some() || asked.is_empty();
         for server in servers {
             let replaces = named.is_some() || server != OUR_SERVER;
-            match library.script_with(session, server, &traits) {
-                Ok(script) => runs.push(Run { session, name: name.clone(), script, server, replaces, exact }),
+            let release = releases.get(server);
+            let version = release.map(|release| release.version.as_slice());
+            let excluded = release.filter(|_| !session.blocks[0].runs_on(server, version)).cloned();
+            // An excluded run keeps all its steps, so that it is selected and reported like any other.
+            let version = version.filter(|_| excluded.is_none());
+            match library.script_with(session, server, version, &traits) {
+                Ok(script) => {
+                    runs.push(Run { session, name: name.clone(), script, server, excluded, replaces, exact });
+                }
                 Err(problem) => problems.push(problem),
             }
         }
@@ -173,6 +184,10 @@ fn run_all<'a>(programs: &Programs, options: &Options, mut waiting: Vec<Run<'a>>
     let waiting = Mutex::new(waiting.into_iter());
     let next = || waiting.lock().expect("the lock is not poisoned").next();
     let play = |run: Run<'a>| {
+        if let Some(release) = &run.excluded {
+            eprintln!("SKIPPED session {}: it is for other versions than {release}", run.name);
+            return (run, Outcome::default());
+        }
         let runner = Runner { programs: programs.clone(), limit: options.limit, exact: run.exact };
         let outcome = runner.run(&run.script.blocks, run.replaces.then_some(run.server));
         (run, outcome)

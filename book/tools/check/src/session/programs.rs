@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, bail, ensure};
+use supervisor::release::{Product, Release};
 
 use book_preprocessor::session::{OUR_SERVER, split_log};
 
@@ -147,9 +148,11 @@ impl Programs {
         }
     }
 
-    /// The version of an installed server that `#on` can name, such as `7.0.15`.
-    pub(crate) fn version(&self, server: &str) -> Option<String> {
-        version(&self.real.get(server)?[0])
+    /// The flags that the server program `name` needs in cluster mode.
+    pub(super) fn cluster_flags(&self, name: &str) -> Result<&'static [&'static str]> {
+        let program = self.by_name.get(name).and_then(|words| words.first());
+        let program = program.with_context(|| format!("`{name}` is not installed"))?;
+        Ok(Release::of(Path::new(program))?.cluster_flags())
     }
 
     /// Gives these two names to an installed server and its client.
@@ -213,6 +216,13 @@ pub fn real_servers() -> Result<BTreeMap<&'static str, [PathBuf; 2]>> {
     Ok(real)
 }
 
+/// The release of each installed real server, by its name for `#on`. [`Programs::find`] reports a broken
+/// installation.
+pub(crate) fn installed_releases() -> BTreeMap<&'static str, Release> {
+    let servers = real_servers().unwrap_or_default().into_iter();
+    servers.filter_map(|(name, [server, _])| Some((name, Release::of(&server).ok()?))).collect()
+}
+
 /// Builds our programs as `cargo test` does, with an optimised node, and returns their folder.
 fn build(root: &Path) -> Result<PathBuf> {
     let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
@@ -227,12 +237,8 @@ fn build(root: &Path) -> Result<PathBuf> {
 }
 
 fn is_redis_7_0(server: &Path) -> bool {
-    version(server).is_some_and(|version| version.starts_with("7.0."))
-}
-
-fn version(server: &Path) -> Option<String> {
-    let output = Command::new(server).arg("--version").output().ok()?;
-    String::from_utf8_lossy(&output.stdout).split(' ').find_map(|word| Some(word.strip_prefix("v=")?.into()))
+    Release::of(server)
+        .is_ok_and(|release| release.product == Product::Redis && release.version.starts_with(&[7, 0]))
 }
 
 /// Finds a program on the `PATH`.

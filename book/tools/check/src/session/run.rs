@@ -138,8 +138,7 @@ impl Runner {
             limit: self.limit,
             outcome,
         };
-        let applies = |block: &&Block| block.servers().is_none_or(|all| all.iter().any(|one| one == server));
-        for block in blocks.iter().filter(applies) {
+        for block in blocks.iter().filter(|block| block.runs_on(server, None)) {
             for step in &block.steps {
                 if let Err(what) = session.step(block, step) {
                     // Later steps depend on this one, so stop instead of reporting follow-up errors.

@@ -78,7 +78,7 @@ pub enum Action {
     },
     /// `#on server…`: the [`SERVERS`](crate::sessions::SERVERS) that the block runs on. The first block
     /// decides for its session.
-    On(Vec<String>),
+    On(crate::sessions::On),
     /// `#exempt reason`: why the block of a runbook's test does not run on our node, or why
     /// `cargo book follow` cannot run a page's block.
     Exempt(String),

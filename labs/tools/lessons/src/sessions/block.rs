@@ -1,7 +1,7 @@
 //! Parses one terminal block into steps.
 
 use crate::sessions::markdown::{self, Fenced, LineError};
-use crate::sessions::{Action, directive};
+use crate::sessions::{Action, On, directive};
 
 /// A `session` or `console` block.
 #[derive(Clone, Debug)]
@@ -124,11 +124,24 @@ impl Block {
         !self.name.is_empty() && self.name != group
     }
 
+    /// The block's `#on`, if it has one.
+    pub fn on(&self) -> Option<&On> {
+        self.steps.iter().find_map(|step| match &step.action {
+            Action::On(on) => Some(on),
+            _ => None,
+        })
+    }
+
     /// The servers that the block's `#on` names, if it has one.
     pub fn servers(&self) -> Option<&[String]> {
-        self.steps.iter().find_map(|step| match &step.action {
-            Action::On(servers) => Some(servers.as_slice()),
-            _ => None,
+        self.on().map(|on| on.servers.as_slice())
+    }
+
+    /// Whether the block runs on this server. Without a version, the bounds of its `#on` are ignored.
+    pub fn runs_on(&self, server: &str, version: Option<&[u32]>) -> bool {
+        self.on().is_none_or(|on| {
+            let is_named = on.servers.iter().any(|name| name == server);
+            is_named && version.is_none_or(|version| on.accepts_version(server, version))
         })
     }
 }

@@ -4,7 +4,7 @@ use std::net::Ipv4Addr;
 
 use anyhow::{Context, Result, anyhow, ensure};
 
-use crate::sessions::{Action, LinkState, SERVERS, is_id};
+use crate::sessions::{Action, LinkState, On, is_id};
 
 /// Parses a directive, without its `#`.
 pub(crate) fn parse(text: &str) -> Result<Action> {
@@ -28,10 +28,7 @@ pub(crate) fn parse(text: &str) -> Result<Action> {
             let (port, until) = halves()?;
             Ok(Action::Log { port: port.parse().context("`#log` needs a port")?, until: until.into() })
         }
-        "on" => match rest.split_whitespace().find(|server| !SERVERS.contains(server)) {
-            Some(server) => Err(anyhow!("`#on` takes {}, not `{server}`", SERVERS.join(", "))),
-            None => Ok(Action::On(words(rest))),
-        },
+        "on" => On::parse(rest).map(Action::On),
         "exempt" => Ok(Action::Exempt(rest.into())),
         "fill" => {
             let (port, keys) = halves()?;

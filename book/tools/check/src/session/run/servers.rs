@@ -6,6 +6,7 @@ use std::process::Stdio;
 use anyhow::{Context, Result, ensure};
 use book_preprocessor::session::{PAGE_PORTS, split_log};
 use supervisor::Deadline;
+use supervisor::release::PROTECTED_BUS;
 
 use super::Session;
 use crate::session::programs::CommandLine;
@@ -38,6 +39,13 @@ impl Session<'_> {
                 true => program.arg(in_folder),
                 false => program.arg(self.ports.on_this_machine(arg)),
             };
+        }
+        // The pages tell the reader to add these flags. A session that sets the directive itself is a test of it.
+        let settings = format!("{command}\n{}", self.config_file(&line));
+        if settings.contains("cluster-enabled yes")
+            && !settings.contains(PROTECTED_BUS.trim_start_matches('-'))
+        {
+            program.args(self.programs.cluster_flags(&line.program)?);
         }
         let deadline = Deadline::after(self.limit);
         let log = split_log(command).map(|(_, name)| self.open_for_appending(name)).transpose()?;
@@ -104,10 +112,15 @@ impl Session<'_> {
         Some(format!("process_id:{}", PAGE_PID_BASE + port))
     }
 
+    /// The text of a server's configuration file. It is empty if the command names none.
+    fn config_file(&self, line: &CommandLine) -> String {
+        let file = line.arguments.first().map(|name| self.folder.path().join(name));
+        file.and_then(|file| std::fs::read_to_string(file).ok()).unwrap_or_default()
+    }
+
     /// The address of a server and its port on the page, from its flags or its configuration file.
     fn address_of(&self, line: &CommandLine) -> Result<(Ipv4Addr, u16)> {
-        let file = line.arguments.first().map(|name| self.folder.path().join(name));
-        let config = file.and_then(|file| std::fs::read_to_string(file).ok()).unwrap_or_default();
+        let config = self.config_file(line);
         let port_in_file = || {
             // Each pool of a proxy has an address, and the first one identifies the proxy.
             let port = config.lines().find_map(|line| {
