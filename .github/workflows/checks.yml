@@ -57,7 +57,8 @@ jobs:
       - uses: mamba-org/setup-micromamba@v3
       # The container of `book` may create no namespaces, so it leaves the sessions with a full disk or their own network
       # to `nightly-sessions`.
-      - run: bash .ci/run --strict ${{ matrix.part == 'book' && '--allow-skip "user namespaces"' || '' }} ${{ matrix.part }}
+      # A claim about some releases of Redis or Valkey is skipped with the others.
+      - run: bash .ci/run --strict --allow-skip "for other versions" ${{ matrix.part == 'book' && '--allow-skip "user namespaces"' || '' }} ${{ matrix.part }}
       # A job that runs out of time counts as cancelled.
       - if: failure() || cancelled()
         uses: actions/upload-artifact@v7
@@ -85,6 +86,9 @@ jobs:
     steps:
       - uses: actions/checkout@v7
       - run: rustup toolchain install stable --profile minimal --no-self-update && rustup default stable
+      # Whichever release Homebrew has today.
+      - if: runner.os == 'macOS'
+        run: brew install redis
       - run: bash .ci/reader
       - if: failure() || cancelled()
         uses: actions/upload-artifact@v7

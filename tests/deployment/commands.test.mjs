@@ -10,7 +10,7 @@ import { create, promotionSetting, settingsOf } from "../../book/src/play/deploy
 import { withSettings } from "../../book/src/play/deployment/edits.js";
 import { failuresOf } from "../../book/src/play/deployment/failures.js";
 import { stepsFor } from "../../book/src/play/deployment/steps.js";
-import { SERVERS, isInstalled, reply, startServer } from "./local.mjs";
+import { SERVERS, clusterLines, isInstalled, reply, startServer } from "./local.mjs";
 
 const PORTS = { "redis-1": 1951, s1: 1952 };
 const NAMES = { addresses: new Map(Object.entries(PORTS).map(([name, port]) => [name, `127.0.0.1:${port}`])), masterName: "shop" };
@@ -32,7 +32,7 @@ async function follow(t, program, shell, { before, after, steps }) {
     const [node] = before.hosts;
     const directives = deployment => Object.entries(settingsOf(deployment, deployment.hosts[0]))
         .filter(([name]) => !["clients", "quorum", "down-after-milliseconds", "failover-timeout"].includes(name));
-    const mode = before.kind === "cluster" ? ["cluster-enabled yes"] : [];
+    const mode = before.kind === "cluster" ? clusterLines(program) : [];
     const { config } = await startServer(t, program, PORTS[node.name], [...mode, ...directives(before).map(entry => entry.join(" "))]);
     if (before.kind === "sentinel") await startServer(t, program, PORTS.s1, [`sentinel monitor shop 127.0.0.1 ${PORTS[node.name]} 2`], ["--sentinel"]);
 

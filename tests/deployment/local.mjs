@@ -24,6 +24,17 @@ export function isInstalled(t, ...programs) {
     return !missing.length;
 }
 
+/**
+ * The lines that put a server into cluster mode. The server is asked whether it has the directive that Redis 8.12 needs: with
+ * port 0, it exits after reading its settings.
+ * @type {(program: string) => string[]}
+ */
+export function clusterLines(program) {
+    const { stdout } = spawnSync(program, ["--port", "0", "--cluster-bus-port-protected-mode", "no"], { encoding: "utf8" });
+    const hasDirective = stdout.includes("Configured to not listen anywhere");
+    return hasDirective ? ["cluster-enabled yes", "cluster-bus-port-protected-mode no"] : ["cluster-enabled yes"];
+}
+
 export function temporaryFolder(/** @type {TestContext} */ t) {
     const folder = mkdtempSync(join(tmpdir(), "ha-local-"));
     t.after(() => rmSync(folder, { recursive: true, maxRetries: 5 }));

@@ -1,5 +1,6 @@
 """Starts the real nodes on which `test_patterns.py` runs its tests."""
 
+import os
 import subprocess
 import sys
 import tempfile
@@ -12,6 +13,8 @@ from redis import Redis
 from fixed import NO_RETRY, connect_cluster
 
 SERVER, PORT = sys.argv[1], int(sys.argv[2])
+# What this server needs in cluster mode, such as "--cluster-bus-port-protected-mode no" for Redis 8.12.
+CLUSTER_FLAGS = os.environ.get("CLUSTER_FLAGS", "").split()
 HOST = "127.0.0.1"
 POLL_INTERVAL = 0.02
 
@@ -69,7 +72,7 @@ class Cluster(Nodes):
     """`other` has slot 0 and no replica. `master` has all remaining slots, and `replica` replicates it."""
 
     def setUp(self):
-        nodes = [self.start(PORT + index, "--cluster-enabled", "yes") for index in range(3)]
+        nodes = [self.start(PORT + index, "--cluster-enabled", "yes", *CLUSTER_FLAGS) for index in range(3)]
         self.master, self.replica, self.other = nodes
         self.other.cluster("ADDSLOTS", 0)
         self.master.cluster("ADDSLOTSRANGE", 1, 16383)

@@ -93,7 +93,9 @@ pub fn run(workspace: &Workspace, options: &Options) -> Result<Report> {
         // Once the nodes of `start` have stopped, accept connections and stay silent, as AirPlay may do.
         airplay = airplay.or_else(|| TcpListener::bind((Ipv4Addr::LOCALHOST, rules::AIRPLAY_PORT)).ok());
         for block in &group.blocks {
-            if let Some(reason) = exemption(block).or(missing.as_deref()) {
+            let other_release =
+                (!tree.is_for_installed_redis(block)).then_some("it is for another release of Redis");
+            if let Some(reason) = exemption(block).or(missing.as_deref()).or(other_release) {
                 report.skipped.push(Problem::new(file, block.line, reason));
             } else if let Err(error) = reader.follow(block, &mut masks) {
                 // The group's later blocks depend on this one.

@@ -20,7 +20,7 @@ use terminal::say;
 use crate::cleanup::{is_interrupted, with_cleanup};
 use crate::experiments::{self, Conditions, Hang, TestedPromise};
 use crate::incidents::record::Record;
-use crate::incidents::schedule::Schedule;
+use crate::incidents::schedule::{Schedule, assign_redis};
 use crate::incidents::{self, report};
 use crate::narration::{Narration, announce};
 use crate::options::{Common, Scope};
@@ -40,6 +40,7 @@ pub(crate) fn run(repo: &Repo, scope: Scope, mut schedules: Vec<Schedule>, optio
     let mut promises = experiments::load(repo, &Vec::from_iter(labs.iter().map(|lab| lab.id)), &ids)?;
 
     choose_ports(repo, &mut schedules, options.port)?;
+    assign_redis(repo, &mut schedules);
     let Some(failing) = lab_tests::failing(repo, &labs, &written)? else { return Ok(false) };
     let nodes = Vec::from_iter(schedules.iter().flat_map(|schedule| schedule.plan.nodes()));
     let programs = Programs::make(repo, &Vec::from_iter(&nodes), false)?;
@@ -80,9 +81,11 @@ pub(crate) fn run(repo: &Repo, scope: Scope, mut schedules: Vec<Schedule>, optio
 fn choose_ports(repo: &Repo, schedules: &mut [Schedule], requested: Option<u16>) -> Result<()> {
     if let Some(running) = running_plan(repo) {
         let healed = Plan { partition: Vec::new(), ..running };
-        // The last run may have moved to other ports.
+        // The last run may have moved to other ports, or found no usable Redis.
         let port = requested.unwrap_or(healed.port);
-        if schedules.iter().all(|schedule| Plan { port, ..schedule.plan.clone() } != healed) {
+        let is_last_run =
+            |plan: &Plan| Plan { port, redis_node: healed.redis_node, ..plan.clone() } == healed;
+        if !schedules.iter().any(|schedule| is_last_run(&schedule.plan)) {
             bail!("{} is running. Stop it first: cargo workbook cluster down", healed.describe());
         }
     }

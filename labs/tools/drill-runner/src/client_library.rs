@@ -64,7 +64,7 @@ pub(crate) fn run(repo: &Repo, client: &Options, options: &Common) -> Result<boo
     let shape = shape.unwrap_or(Shape::Sentinel);
     let faults = fault::select(faults, shape)?;
     let port = scenario::choose_port(repo, options.port, |port| deployment::listeners(shape, port))?;
-    let server = choose_server(repo, options.server.as_deref())?;
+    let server = choose_server(repo, options.server.as_deref(), &deployment::listeners(shape, port))?;
     let directory = env::current_dir().context("cannot read the current directory")?;
 
     let server_name = server.file_stem().unwrap_or_default().display();

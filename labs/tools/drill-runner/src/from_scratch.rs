@@ -15,7 +15,7 @@ use colored::Colorize;
 use formats::report::State;
 use lessons::exercise_id::ExerciseId;
 use lessons::programs::{LAB, Program, REPLICA, SENTINEL};
-use node_control::{Plan, Shape, choose_server, nodes_folder};
+use node_control::{Node, Plan, Shape, choose_server, nodes_folder};
 use repository::Repo;
 use terminal::say;
 
@@ -42,7 +42,9 @@ pub(crate) fn run(repo: &Repo, selected: &[Program], options: &Common) -> Result
     }
     let executables = finished.iter().map(|program| executable(repo, *program, options.reference));
     let executables = executables.collect::<Result<Vec<_>>>()?;
-    let server = choose_server(repo, options.server.as_deref())?;
+    let nodes_of = |program: &Program| Plan { shape: shape_of(*program), port, ..Plan::default() }.nodes();
+    let nodes: Vec<Node> = finished.iter().flat_map(nodes_of).collect();
+    let server = choose_server(repo, options.server.as_deref(), &nodes)?;
     // Stop at the first failure, because the next scenario would overwrite the logs.
     let play = |(program, executable): (&Program, _)| play(repo, *program, executable, &server, port);
     let passes = with_cleanup(repo, || finished.iter().zip(&executables).all(play))?;
@@ -93,17 +95,26 @@ fn executable(repo: &Repo, program: Program, is_reference: bool) -> Result<Execu
     Ok(Executable { name: program.binary(), command: vec![path.display().to_string()], directory })
 }
 
+/// The real nodes among which a program runs.
+fn shape_of(program: Program) -> Shape {
+    match program {
+        REPLICA => Shape::Pair,
+        SENTINEL => Shape::Sentinel,
+        _ => Shape::Cluster,
+    }
+}
+
 /// Runs one program's scenario, stops the nodes, and prints the verdict.
 fn play(repo: &Repo, program: Program, executable: &Executable, server: &Path, port: u16) -> bool {
     let Program { id, name, .. } = program;
     let server_name = server.file_stem().unwrap_or_default().display();
     say!("\n  {}\n", format!("{id}  Your {name}, with {server_name}").bold());
-    let (shape, play): (_, fn(&mut Scenario<'_>) -> Result<()>) = match program {
-        REPLICA => (Shape::Pair, replica::play),
-        SENTINEL => (Shape::Sentinel, sentinel::play),
-        _ => (Shape::Cluster, client::play),
+    let play = match program {
+        REPLICA => replica::play,
+        SENTINEL => sentinel::play,
+        _ => client::play,
     };
-    let testbed = scenario::testbed(repo, shape, server, port);
+    let testbed = scenario::testbed(repo, shape_of(program), server, port);
     let mut scenario = Scenario::new(&testbed, executable);
     let result = play(&mut scenario);
     scenario.stop();

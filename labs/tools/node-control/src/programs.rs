@@ -6,6 +6,7 @@
 
 pub(crate) mod book_server;
 pub(crate) mod build_progress;
+pub(crate) mod installed;
 pub(crate) mod lab_copies;
 pub(crate) mod mine;
 
@@ -65,7 +66,7 @@ impl Programs {
     pub fn make(repo: &Repo, nodes: &[&Node], lists_authors: bool) -> Result<Programs> {
         let mut programs = Programs::default();
         if nodes.iter().any(|node| node.is_redis) {
-            programs.redis = Some(find_redis()?);
+            programs.redis = Some(installed::find_server()?);
         }
         if nodes.iter().any(|node| !node.is_redis && node.is_plain) {
             let (server, client) = build_reference(repo)?;
@@ -210,27 +211,6 @@ pub(crate) fn find_in_path(name: &str) -> Option<PathBuf> {
     let name = format!("{name}{EXE_SUFFIX}");
     let path = std::env::var_os("PATH").unwrap_or_default();
     std::env::split_paths(&path).map(|directory| directory.join(&name)).find(|path| path.is_file())
-}
-
-/// Finds the real `redis-server` in `PATH`.
-pub fn find_redis() -> Result<PathBuf> {
-    find_in_path("redis-server").context(
-        "--with-redis needs a real redis-server, and there is none in PATH. Install Redis 7 \
-         (`apt install redis-server`, `brew install redis`), or omit the flag to run ha-server on all nodes",
-    )
-}
-
-/// The program of the real nodes: the `requested` one, an installed one, or else `ha-server`.
-pub fn choose_server(repo: &Repo, requested: Option<&Path>) -> Result<PathBuf> {
-    let installed = || ["redis-server", "valkey-server"].into_iter().find_map(find_in_path);
-    match requested.map(Path::to_path_buf).or_else(installed) {
-        // Each node has its own working directory.
-        Some(server) => Ok(std::path::absolute(server)?),
-        None => {
-            say!("  Neither redis-server nor valkey-server is in PATH, so the nodes run ha-server.");
-            Ok(build_reference(repo)?.0)
-        }
-    }
 }
 
 #[cfg(test)]

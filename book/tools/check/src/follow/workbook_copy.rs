@@ -6,9 +6,10 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
-use book_preprocessor::session::Group;
+use book_preprocessor::session::{Block, Group};
 use formats::region;
 use lessons::labs::Lab;
+use supervisor::release::{Product, Release};
 
 use crate::session::{on_path, real_servers};
 
@@ -84,6 +85,18 @@ impl Tree {
             std::os::unix::fs::symlink(program, link)?;
         }
         Ok(None)
+    }
+
+    /// False if the block's `#on` asks for other versions of Redis than the installed one. The page then
+    /// tells the reader to skip it.
+    pub(super) fn is_for_installed_redis(&self, block: &Block) -> bool {
+        let Some(on) = block.on() else { return true };
+        let Ok(release) = Release::of(&self.installed().join("redis-server")) else { return true };
+        match release.product {
+            Product::Redis => on.accepts_version("redis-8", &release.version),
+            // Valkey's `redis-server` has none of the changes that Redis has made since version 7.
+            Product::Valkey | Product::Ours => on.accepts_version("redis-8", &[7]),
+        }
     }
 }
 

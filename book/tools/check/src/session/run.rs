@@ -5,7 +5,7 @@ mod commands;
 mod servers;
 mod values;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::net::{Ipv4Addr, SocketAddr, UdpSocket};
 use std::ops::RangeInclusive;
@@ -127,6 +127,7 @@ impl Runner {
             ports: Ports::avoiding(blocks.iter().map(|block| &*block.text)),
             servers: BTreeMap::new(),
             addresses: BTreeMap::new(),
+            old_ports: BTreeSet::new(),
             remembered: BTreeMap::new(),
             baseline: None,
             background: Vec::new(),
@@ -177,6 +178,8 @@ struct Session<'a> {
     servers: BTreeMap<u16, Process>,
     /// The actual address at which each server was last started, by its port on the page.
     addresses: BTreeMap<u16, SocketAddr>,
+    /// The ports on the page at which the version before an upgrade has run.
+    old_ports: BTreeSet<u16>,
     /// What `#values remember` has found, each value with a copy that had it.
     remembered: BTreeMap<values::Value, String>,
     /// What `#cost baseline` has measured.

@@ -1,11 +1,9 @@
 //! What happens in each drill.
 
-use std::process::Command;
-
 use anyhow::{Result, bail};
 use lessons::exercise_id::ExerciseId;
-use node_control::{Plan, Shape, find_redis};
-use terminal::say;
+use node_control::{Node, Plan, Shape, usable_server};
+use repository::Repo;
 
 use crate::options::Scope;
 
@@ -97,13 +95,11 @@ pub(crate) fn of_lab(lab: u32) -> Result<Schedule> {
     Ok(Schedule { plan, redis: None, faults })
 }
 
-/// `drill all`, with the learner's code of these labs.
+/// `drill all`, with the learner's code of these labs. Call [`assign_redis`] once the ports are chosen.
 pub(crate) fn capstone(labs: &[u32]) -> Vec<Schedule> {
-    let redis = installed_redis();
     let schedule = |shape, redis_node, faults| {
-        let redis_node = redis.is_some().then_some(redis_node);
-        let plan = Plan { shape, redis_node, mine: labs.to_vec(), ..Plan::default() };
-        Schedule { plan, redis: redis.clone(), faults }
+        let plan = Plan { shape, redis_node: Some(redis_node), mine: labs.to_vec(), ..Plan::default() };
+        Schedule { plan, redis: None, faults }
     };
     let disconnect =
         (Fault::Disconnect, "The master's replication links break. The replicas have to catch up.");
@@ -126,37 +122,20 @@ pub(crate) fn drill_for(exercise: ExerciseId) -> Option<Scope> {
     (exercise.lab == 11).then_some(Scope::Lab(11))
 }
 
-/// The name and version of the `redis-server` in PATH, if it can take part.
-fn installed_redis() -> Option<String> {
-    let output = find_redis().ok().and_then(|program| Command::new(program).arg("--version").output().ok());
-    let found = output.and_then(|output| compatible(&String::from_utf8_lossy(&output.stdout)));
-    if found.is_none() {
-        say!("  There is no redis-server of version 7 or later in PATH, so all nodes are ha-server.");
+/// Gives the installed server the roles that the plans have for a real one. If it cannot take them, our nodes
+/// do.
+pub(crate) fn assign_redis(repo: &Repo, schedules: &mut [Schedule]) {
+    let nodes = schedules.iter().flat_map(|schedule| schedule.plan.nodes());
+    let real_nodes: Vec<Node> = nodes.filter(|node| node.is_redis).collect();
+    if real_nodes.is_empty() {
+        return;
     }
-    found
-}
 
-/// Parses `Redis server v=7.0.15 sha=…`. Returns `None` below version 7, which cannot load our snapshots.
-fn compatible(banner: &str) -> Option<String> {
-    let name = banner.split(' ').next()?;
-    let version = banner.split(' ').find_map(|word| word.strip_prefix("v="))?;
-    let major: u32 = version.split('.').next()?.parse().ok()?;
-    (major >= 7).then(|| format!("{name} {version}"))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn redis_below_version_7_is_left_out_of_a_drill() {
-        for (banner, expected) in [
-            ("Redis server v=7.0.15 sha=00000000:0 malloc=jemalloc-5.3.0", Some("Redis 7.0.15")),
-            ("Valkey server v=9.1.0 sha=00000000:0", Some("Valkey 9.1.0")),
-            ("Redis server v=6.0.16 sha=00000000:0", None),
-            ("", None),
-        ] {
-            assert_eq!(compatible(banner).as_deref(), expected);
+    let release = usable_server(repo, &real_nodes).map(|(_, release)| release.to_string());
+    for schedule in schedules {
+        schedule.redis.clone_from(&release);
+        if release.is_none() {
+            schedule.plan.redis_node = None;
         }
     }
 }

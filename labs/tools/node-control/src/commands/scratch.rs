@@ -64,7 +64,7 @@ fn prepare(repo: &Repo, group: Option<&Group>, keep: bool) -> Result<String> {
     let folder = empty_folder(repo)?;
     action_log::begin(repo, &[]);
     let name = folder.strip_prefix(&repo.root)?.display();
-    match group.map(|group| group.blocks[0].setup()).filter(|steps| !steps.is_empty()) {
+    match group.map(pages::setup).transpose()?.filter(|steps| !steps.is_empty()) {
         Some(steps) => {
             say!("  Setting up the section in {name} …");
             setup::run(&steps, &folder, &search_path)?;

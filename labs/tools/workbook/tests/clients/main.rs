@@ -10,6 +10,7 @@ mod nightly;
 use std::path::{Path, PathBuf};
 
 use drills::{Drill, Outcome};
+use supervisor::release::Release;
 
 const SHAPES: [&str; 3] = ["sentinel", "cluster", "endpoint"];
 
@@ -78,6 +79,7 @@ fn run_pattern_tests(server: &Path) {
     let Outcome { passes, screen } = Drill::spawn(|port| {
         let mut python = std::process::Command::new(drills::root().join(PYTHON));
         python.arg("labs/clients/redis-py/test_patterns.py").arg(server).arg(port.to_string());
+        python.env("CLUSTER_FLAGS", Release::of(server).unwrap().cluster_flags().join(" "));
         python
     })
     .finish();

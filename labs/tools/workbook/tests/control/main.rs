@@ -12,6 +12,7 @@ mod copies;
 mod deletion;
 mod discovery;
 mod drill;
+mod installed_server;
 mod log;
 mod ports;
 mod repairs;

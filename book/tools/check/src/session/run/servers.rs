@@ -9,7 +9,7 @@ use supervisor::Deadline;
 use supervisor::release::PROTECTED_BUS;
 
 use super::Session;
-use crate::session::programs::CommandLine;
+use crate::session::programs::{CommandLine, OLD_SERVER};
 use crate::session::{compare, identity};
 
 /// On a page, a server's process ID is this number plus its port. So `kill` can only reach the session's
@@ -40,11 +40,10 @@ impl Session<'_> {
                 false => program.arg(self.ports.on_this_machine(arg)),
             };
         }
-        // The pages tell the reader to add these flags. A session that sets the directive itself is a test of it.
-        let settings = format!("{command}\n{}", self.config_file(&line));
-        if settings.contains("cluster-enabled yes")
-            && !settings.contains(PROTECTED_BUS.trim_start_matches('-'))
-        {
+        if line.program == OLD_SERVER {
+            self.old_ports.insert(page_port);
+        }
+        if self.gets_cluster_flags(command, &line, page_port) {
             program.args(self.programs.cluster_flags(&line.program)?);
         }
         let deadline = Deadline::after(self.limit);
@@ -110,6 +109,15 @@ impl Session<'_> {
         let pid: u32 = supervisor::client::info::field(line, "process_id")?.parse().ok()?;
         let (port, _) = self.servers.iter().find(|(_, server)| server.id() == pid)?;
         Some(format!("process_id:{}", PAGE_PID_BASE + port))
+    }
+
+    /// Whether the server is a cluster node to which the reader would add the flags of its release, as the
+    /// pages say. An upgraded node gets none, because the runbook must have that step. Nor does a node whose
+    /// session sets the directive itself.
+    fn gets_cluster_flags(&self, command: &str, line: &CommandLine, page_port: u16) -> bool {
+        let settings = format!("{command}\n{}", self.config_file(line));
+        let is_set = settings.contains(PROTECTED_BUS.trim_start_matches('-'));
+        settings.contains("cluster-enabled yes") && !is_set && !self.old_ports.contains(&page_port)
     }
 
     /// The text of a server's configuration file. It is empty if the command names none.

@@ -1,19 +1,20 @@
 //! Finds a group of terminal blocks in the book's pages, and checks that this machine can run it.
 
-use std::path::Path;
-use std::process::Command;
-
-use anyhow::{Context, Result, anyhow, bail, ensure};
+use anyhow::{Result, anyhow, bail, ensure};
 use formats::files;
-use lessons::sessions::{Group, Servers};
+use lessons::sessions::{Group, Servers, Setup};
 use repository::{Repo, read_source};
+use supervisor::release::{Product, Release};
 
 use crate::programs::find_in_path;
 
 /// For a name in `#on`, the product and its oldest version that can run the pages' sessions. Those for
 /// Redis 8 use atomic slot migration, which 8.0 and 8.2 lack.
-const REQUIREMENTS: [(&str, &str, [u32; 2]); 3] =
-    [("redis-7", "Redis", [7, 0]), ("redis-8", "Redis", [8, 4]), ("valkey-9", "Valkey", [9, 0])];
+const REQUIREMENTS: [(&str, Product, [u32; 2]); 3] = [
+    ("redis-7", Product::Redis, [7, 0]),
+    ("redis-8", Product::Redis, [8, 4]),
+    ("valkey-9", Product::Valkey, [9, 0]),
+];
 
 /// The groups of each page whose file name `is_wanted` accepts. An operator's pages start no servers.
 pub(super) fn groups(repo: &Repo, is_wanted: impl Fn(&str) -> bool) -> Result<Vec<Group>> {
@@ -60,27 +61,35 @@ pub(super) fn require_programs(group: &Group) -> Result<()> {
     requirement.map_or(Ok(()), |(_, product, oldest)| require_version(product, oldest))
 }
 
-fn require_version(product: &str, [major, minor]: [u32; 2]) -> Result<()> {
-    let package = product.to_lowercase();
+fn require_version(product: Product, [major, minor]: [u32; 2]) -> Result<()> {
+    let package = product.to_string().to_lowercase();
     let Some(path) = find_in_path(&format!("{package}-server")) else { return Ok(()) };
-    let (installed, version) = product_and_version(&path)?;
-    let numbers = version.split('.').map_while(|number| number.parse::<u32>().ok());
+    let installed = Release::of(&path)?;
     ensure!(
-        installed == product && numbers.ge([major, minor]),
-        "this section needs {product} {major}.{minor} or newer, but {} is version {version} of {installed}. {}",
+        installed.product == product && installed.is_at_least(&[major, minor]),
+        "this section needs {product} {major}.{minor} or newer, but {} is version {} of {}. {}",
         path.display(),
+        installed.version_text(),
+        installed.product,
         advice(&package)
     );
     Ok(())
 }
 
-/// The file's name does not tell the product, because Valkey also installs a `redis-server`.
-fn product_and_version(server: &Path) -> Result<(&'static str, String)> {
-    let context = || format!("`{} --version` reports no version", server.display());
-    let output = Command::new(server).arg("--version").output().with_context(context)?;
-    let text = String::from_utf8_lossy(&output.stdout);
-    let version = text.split_whitespace().find_map(|word| word.strip_prefix("v=")).with_context(context)?;
-    Ok((if text.starts_with("Redis ") { "Redis" } else { "Valkey" }, version.to_owned()))
+/// The group's set-up, in which each cluster node also gets the flags that its installed release needs.
+pub(super) fn setup(group: &Group) -> Result<Vec<Setup>> {
+    let mut steps = group.blocks[0].setup();
+    for step in &mut steps {
+        let Setup::Server { command, .. } = step else { continue };
+        if !command.starts_with("redis-server ") || !command.contains("--cluster-enabled yes") {
+            continue;
+        }
+        let Some(server) = find_in_path("redis-server") else { continue };
+        for flag in Release::of(&server)?.cluster_flags() {
+            *command += &format!(" {flag}");
+        }
+    }
+    Ok(steps)
 }
 
 /// What to do without the package `redis` or `valkey`. A reader who has switched before needs `brew link`,
