@@ -203,18 +203,20 @@ fn maxclients_rejects_clients_until_one_disconnects() {
 }
 
 #[test]
-fn the_idle_timeout_exempts_blocked_and_subscribed_clients() {
+fn the_idle_timeout_exempts_blocked_clients_subscribers_and_monitors() {
     for kind in both() {
         let server = Server::start(kind, &[]);
         let (mut idle, mut waits, mut listens) = (server.client(), server.client(), server.client());
         assert_eq!(idle.run("PING"), Frame::Simple("PONG".into()));
         waits.send(b"BLPOP queue 0\r\n").expect("the server reads");
         listens.run("SUBSCRIBE news");
+        let mut monitor = server.client();
+        monitor.ok("MONITOR");
         let mut busy = server.client();
         busy.ok("CONFIG SET timeout 1");
         // The server closes the idle connection without sending anything.
         assert_eq!(idle.read_to_end(), b"", "{kind:?}");
-        // Wait for two more idle timeouts, to show that the older blocked and subscribed clients are exempt.
+        // Wait for two more idle timeouts, to show that the older clients are exempt.
         for _ in 0..2 {
             assert_eq!(server.client().read_to_end(), b"", "{kind:?}");
         }
@@ -223,6 +225,7 @@ fn the_idle_timeout_exempts_blocked_and_subscribed_clients() {
         assert_eq!(busy.run("RPUSH queue x"), Frame::Integer(1), "{kind:?}");
         assert!(matches!(waits.next_reply(), Ok(Frame::Array(_))), "{kind:?}: it still waited");
         assert_eq!(busy.run("PUBLISH news x"), Frame::Integer(1), "{kind:?}: it still listened");
+        assert!(monitor.next_reply().is_ok(), "{kind:?}: it still monitored");
     }
 }
 

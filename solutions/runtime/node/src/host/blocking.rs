@@ -216,6 +216,8 @@ impl Node {
     /// Removes the client from all queues.
     pub(crate) fn unblock(&mut self, conn: &mut Conn) -> Option<Blocked> {
         let blocked = conn.blocked.take()?;
+        // `timeout` applies again from now on, and its timer may run before the driver writes the reply.
+        conn.last_interaction = self.now;
         self.blocking.clients.remove(&conn.client_id);
         self.blocking.dequeue(&blocked);
         if let OnTimeout::Acks(_) = blocked.on_timeout {

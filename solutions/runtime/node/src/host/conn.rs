@@ -97,7 +97,8 @@ pub(crate) struct Conn {
     /// The ACL user whose permissions apply.
     pub(crate) user: UserId,
     pub(crate) since: Millis,
-    pub(crate) last_input: Millis,
+    /// When bytes were last read or written. `timeout` and the `idle` field of `CLIENT LIST` count from here.
+    pub(crate) last_interaction: Millis,
     pub(crate) last_command: &'static str,
     pub(crate) input: Input,
     pub(crate) out: OutputBuffer,
@@ -236,7 +237,7 @@ impl Conns {
             addr,
             local_addr,
             since: now,
-            last_input: now,
+            last_interaction: now,
             last_command: "NULL",
             reply_begins: usize::MAX,
             ..Conn::default()
@@ -292,10 +293,14 @@ impl Conns {
     /// Drops `count` bytes that the driver has written. Returns the connection, and whether its output has
     /// reached a new chunk.
     #[inline]
-    pub(crate) fn mark_sent(&mut self, id: ConnId, count: usize) -> Option<(&Conn, bool)> {
+    pub(crate) fn mark_sent(&mut self, now: Millis, id: ConnId, count: usize) -> Option<(&Conn, bool)> {
         let mut conn = self.slot_mut(id)?.conn.take()?;
         let count = count.min(conn.out.front().len());
         conn.sent += count as u64;
+        // We acknowledge our offset every second even if our master is dead, so those writes do not count.
+        if count > 0 && !matches!(conn.kind, Kind::MasterLink) {
+            conn.last_interaction = now;
+        }
         let has_next_chunk = conn.out.advance(count);
         self.count_memory(&mut conn);
         Some((self.slots[id.slot()].conn.insert(conn), has_next_chunk))

@@ -45,7 +45,7 @@ impl Node {
         self.stats.net_input_bytes += data.len() as u64;
         self.stats.reads += 1;
         let Some(conn) = self.conns.get_mut(id) else { return };
-        conn.last_input = now;
+        conn.last_interaction = now;
 
         // A replica began as a client, and its acknowledgements are ordinary commands.
         let sends_commands = matches!(conn.kind, Kind::Client | Kind::Replica);
@@ -142,7 +142,7 @@ impl Node {
         }
         if let Some(conn) = self.conns.get_mut(id) {
             conn.local_addr = local_addr.to_string();
-            conn.last_input = now;
+            conn.last_interaction = now;
             conn.connecting = false;
         }
         // Output that was queued while connecting is sent first.
@@ -202,7 +202,7 @@ impl Node {
         self.now = now;
         self.stats.net_output_bytes += count as u64;
         self.stats.writes += 1;
-        if let Some((conn, has_next_chunk)) = self.conns.mark_sent(id, count) {
+        if let Some((conn, has_next_chunk)) = self.conns.mark_sent(now, id, count) {
             match conn.kind {
                 Kind::Replica => {
                     self.stats.repl_output_bytes += count as u64;

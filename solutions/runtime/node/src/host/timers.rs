@@ -4,7 +4,7 @@ use core_types::{LogLevel, Millis};
 
 use crate::effect::ConnId;
 use crate::host::Node;
-use crate::host::conn::Kind;
+use crate::host::conn::{Conn, Kind};
 use crate::migrate::Ended;
 
 /// The interval for active expiry and for starting snapshots: ten times a second, Redis's default `hz`.
@@ -119,30 +119,34 @@ impl Node {
         Some(deadlines.into_iter().flatten().fold(self.timers.cron.min(self.timers.second), Millis::min))
     }
 
+    /// Closes the clients that have been idle for longer than `timeout` (Redis's `clientsCronHandleTimeout`).
     fn close_idle_clients(&mut self) {
-        let limit = self.config.timeout;
-        if limit == Millis::ZERO {
+        if self.config.timeout == Millis::ZERO {
             return;
         }
-        let now = self.now;
-        let idle: Vec<ConnId> = self
-            .conns
-            .iter()
-            .filter(|conn| {
-                // Blocked clients and subscribers are exempt from the idle timeout: they are expected to be
-                // silent.
-                let idle = conn.blocked.is_none() && conn.subscriptions.is_empty();
-                matches!(conn.kind, Kind::Client)
-                    && idle
-                    && !conn.closing
-                    && !conn.deferred
-                    && now.since(conn.last_input) > limit
-            })
-            .map(|conn| conn.id)
-            .collect();
-        for id in idle {
+
+        let timed_out: Vec<ConnId> =
+            self.conns.iter().filter(|conn| self.has_timed_out(conn)).map(|conn| conn.id).collect();
+        for id in timed_out {
             self.log(LogLevel::Verbose, "Closing idle client");
-            self.close(id);
+            // If output is pending, the client has stopped reading, so there is no point in waiting for it.
+            self.drop_now(id);
         }
+    }
+
+    fn has_timed_out(&self, conn: &Conn) -> bool {
+        // Links to other servers have their own timeouts, such as `repl-timeout`.
+        if !matches!(conn.kind, Kind::Client) || conn.closing {
+            return false;
+        }
+
+        // These clients are expected to be silent, because it is the node's turn to send.
+        let only_listens = conn.is_monitor || !conn.subscriptions.is_empty();
+        let awaits_reply = conn.waits() || self.holds_back(conn.id);
+        if only_listens || awaits_reply {
+            return false;
+        }
+
+        self.now.since(conn.last_interaction) > self.config.timeout
     }
 }

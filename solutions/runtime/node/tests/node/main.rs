@@ -8,6 +8,7 @@ mod data_age;
 mod dependencies;
 mod harness;
 mod http_peer;
+mod idle_clients;
 mod lints;
 mod log_lines;
 mod persistence;

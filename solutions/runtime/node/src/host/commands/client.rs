@@ -323,7 +323,7 @@ fn describe_with(node: &Node, conn: &Conn, query: usize) -> String {
         conn.id.slot(),
         String::from_utf8_lossy(&conn.name),
         now.since(conn.since).as_secs(),
-        now.since(conn.last_input).as_secs(),
+        now.since(conn.last_interaction).as_secs(),
         flags(conn),
         db,
         listens(Channel),
