@@ -8,6 +8,7 @@
 //! Blocked clients are indexed by key, by deadline and by client ID, so serving them needs no scan.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::ops::Range;
 
 use core_types::{Args, ArgsBuf, Millis, Offset, Reply, SlotSet};
 use keyspace::{Keyspace, TimeoutReply, Value, Wait};
@@ -18,7 +19,12 @@ use crate::host::conn::{Conn, Kind, Replies};
 use crate::layers::offsets;
 
 /// A key, with its database.
-type Key = (usize, Box<[u8]>);
+pub(super) type Key = (usize, Box<[u8]>);
+
+/// The range of all keys in one database. Keys sort by database first, and the empty name is the lowest.
+pub(super) fn keys_of(db: usize) -> Range<Key> {
+    (db, Box::default())..(db + 1, Box::default())
+}
 
 /// A sequence number that orders clients by when they blocked.
 type Ticket = u64;
@@ -149,10 +155,17 @@ impl Blocking {
         self.deadlines.first_key_value().map(|((deadline, _), _)| *deadline)
     }
 
-    /// After whole databases were replaced, marks each awaited key as ready if it exists.
-    pub(super) fn recheck(&mut self, keyspace: &Keyspace) {
-        self.ready
-            .extend(self.waiting.keys().filter(|(db, key)| keyspace.db(*db).find(key).is_some()).cloned());
+    /// After a database was replaced, marks each of its awaited keys as ready if it exists.
+    pub(super) fn recheck(&mut self, keyspace: &Keyspace, db: usize) {
+        let data = keyspace.db(db);
+        if data.is_empty() {
+            return;
+        }
+        for (key, _) in self.waiting.range(keys_of(db)) {
+            if data.find(&key.1).is_some() {
+                self.ready.push_back(key.clone());
+            }
+        }
     }
 
     /// Schedules the client's buffered input to run after the current command.

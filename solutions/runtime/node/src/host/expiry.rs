@@ -21,9 +21,9 @@ impl Node {
     /// Handles the replacement of whole databases, which produces no events for single keys.
     pub(crate) fn data_replaced(&mut self, databases: &[usize]) {
         self.schedule_background_work();
-        self.touch_databases(databases);
-        if self.blocking.clients() > 0 {
-            self.blocking.recheck(&self.keyspace);
+        for &db in databases {
+            self.touch_database(db);
+            self.blocking.recheck(&self.keyspace, db);
         }
     }
 

@@ -8,6 +8,7 @@ use keyspace::Keyspace;
 
 use crate::effect::ConnId;
 use crate::host::Node;
+use crate::host::blocking::{Key, keys_of};
 use crate::host::conn::{Conn, Conns, size_of_name};
 
 /// The clients that watch a key, each with whether the key existed at its `WATCH`.
@@ -17,7 +18,7 @@ type Watchers = BTreeMap<ConnId, bool>;
 #[derive(Default)]
 pub(super) struct Watches {
     /// Indexed by database and key.
-    keys: BTreeMap<(usize, Box<[u8]>), Watchers>,
+    keys: BTreeMap<Key, Watchers>,
     /// The current command has modified a key that its own connection watches.
     broke_own: bool,
 }
@@ -84,10 +85,10 @@ impl Node {
         }
     }
 
-    /// Aborts the transactions that watch keys of these replaced databases.
-    pub(super) fn touch_databases(&mut self, databases: &[usize]) {
-        for ((db, key), watching) in self.watches.keys.iter().filter(|((db, _), _)| databases.contains(db)) {
-            let alive = is_alive(&self.keyspace, self.now, *db, key);
+    /// Aborts the transactions that watch keys of this replaced database.
+    pub(super) fn touch_database(&mut self, db: usize) {
+        for ((_, key), watching) in self.watches.keys.range(keys_of(db)) {
+            let alive = is_alive(&self.keyspace, self.now, db, key);
             abort_watchers(&mut self.conns, &mut self.watches.broke_own, watching, alive);
         }
     }

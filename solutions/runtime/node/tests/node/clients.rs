@@ -59,6 +59,31 @@ fn protected_mode_refuses_remote_clients() {
 }
 
 #[test]
+fn replacing_a_database_affects_only_the_clients_that_wait_or_watch_in_it() {
+    // The empty name is the first key of its database, so it lies at the boundary to the previous one.
+    let (mut process, operator) = Process::with_client("");
+    let mut workers = Vec::new();
+    let mut watchers = Vec::new();
+    for db in 0..3 {
+        let worker = process.client();
+        process.call(worker, &format!("SELECT {db}\r\nBLPOP '' 0"));
+        workers.push(worker);
+    }
+    for db in 4..7 {
+        let watcher = process.client();
+        process.call(watcher, &format!("SELECT {db}\r\nSET '' value\r\nWATCH ''\r\nMULTI"));
+        watchers.push(watcher);
+    }
+
+    process.call(operator, "SELECT 3\r\nRPUSH '' job\r\nSWAPDB 3 1\r\nSELECT 5\r\nFLUSHDB");
+
+    let popped: Vec<String> = workers.into_iter().map(|worker| process.take(worker)).collect();
+    assert_eq!(popped, ["", "*2\r\n$0\r\n\r\n$3\r\njob\r\n", ""]);
+    let executed: Vec<String> = watchers.into_iter().map(|watcher| process.call(watcher, "EXEC")).collect();
+    assert_eq!(executed, ["*0\r\n", "*-1\r\n", "*0\r\n"]);
+}
+
+#[test]
 fn a_pipeline_runs_to_its_end_before_the_client_reads_a_reply() {
     let (mut process, conn) = Process::with_client("");
     let value = "x".repeat(1 << 20);
