@@ -2,10 +2,14 @@
 //!
 //! - Transparent huge pages are disabled, as in Redis (`disable-thp yes`). They allocate 2 MiB where a few
 //!   kilobytes are needed, which cost 20 % more memory for a million small keys.
-//! - Memory freed by a large deletion is returned to the OS. The allocator purges free memory only when it is
-//!   called, and a server may be idle after a flush.
+//! - Memory freed by a large deletion is returned to the OS ([`MemoryReleaser`]). The allocator purges free
+//!   memory only when it is called, and a server may be idle after a flush.
 //! - Large blocks come from the system's allocator, which grows them by remapping their pages. mimalloc would
 //!   copy a growing buffer at each doubling, and keep the old blocks for a while.
+
+use core_types::Millis;
+
+use crate::meters::resident_memory;
 
 #[cfg(feature = "mimalloc")]
 pub use by_size::BySize;
@@ -92,58 +96,141 @@ pub(crate) fn no_huge_pages() {
 #[cfg(not(target_os = "linux"))]
 pub(crate) fn no_huge_pages() {}
 
-/// Memory is released after usage has dropped by `MIN_FREED` bytes and by 1/`PEAK_DIVISOR` of its peak.
+/// A drop in usage is large if it is at least `MIN_FREED` bytes, and 1/`PEAK_DIVISOR` of the peak.
 const MIN_FREED: u64 = 8 << 20;
 const PEAK_DIVISOR: u64 = 8;
 
-/// Detects large drops in memory usage.
+/// The resident memory that a process may have without any data: its code, stacks and partly filled pages.
+const BASE_RESIDENT: u64 = 16 << 20;
+
+/// Decides when to return free memory to the OS. A release visits every page of the heap, and a page that is
+/// needed again costs a page fault, so a server under steady load should release nothing.
+///
+/// Usually a large drop in usage is the signal. But a page can be returned only when all of its blocks are
+/// free. After 99 % of the keys are deleted, the others may still occupy every page, and deleting those frees
+/// the whole heap while usage hardly drops. So as long as a release leaves the heap fragmented, it is
+/// repeated from time to time.
 #[derive(Default)]
 pub(crate) struct MemoryReleaser {
     /// Peak usage since the last release, in bytes.
     peak: u64,
+    last_release: Option<Release>,
+}
+
+/// The state of the process just after a release. Sizes are in bytes.
+struct Release {
+    at: Millis,
+    used: u64,
+    resident: u64,
+}
+
+impl Release {
+    /// Is it worth trying again, now that `used` bytes are in use?
+    fn should_repeat(&self, now: Millis, used: u64) -> bool {
+        let is_fragmented = self.resident > BASE_RESIDENT + used + used / 2;
+        // One more second for each GiB keeps the share of CPU time the same for heaps of any size.
+        let interval = Millis(1000 * (1 + (self.resident >> 30)));
+        is_fragmented && used != self.used && now.since(self.at) >= interval
+    }
 }
 
 impl MemoryReleaser {
-    /// Call this periodically with the number of bytes in use. A release takes time in proportion to the
-    /// heap, so it happens only after a fixed share of the heap has been freed.
-    pub(crate) fn release_unused(&mut self, used: u64) {
-        if self.is_due(used) {
+    /// Call this periodically with the number of bytes in use.
+    pub(crate) fn release_unused(&mut self, now: Millis, used: u64) {
+        if self.is_due(now, used) {
             release_to_os();
+            self.record(Release { at: now, used, resident: resident_memory() });
         }
     }
 
-    fn is_due(&mut self, used: u64) -> bool {
+    fn is_due(&mut self, now: Millis, used: u64) -> bool {
         self.peak = self.peak.max(used);
-        let due = self.peak - used >= MIN_FREED.max(self.peak / PEAK_DIVISOR);
-        if due {
-            self.peak = used;
-        }
-        due
+        let is_large_drop = self.peak - used >= MIN_FREED.max(self.peak / PEAK_DIVISOR);
+        is_large_drop || self.last_release.as_ref().is_some_and(|last| last.should_repeat(now, used))
+    }
+
+    fn record(&mut self, release: Release) {
+        self.peak = release.used;
+        self.last_release = Some(release);
     }
 }
 
-/// Has no effect in a debug build, which does not use mimalloc.
-fn release_to_os() {
+/// Returns the free pages of both allocators to the OS.
+pub(crate) fn release_to_os() {
     #[cfg(feature = "mimalloc")]
     mimalloc::collect(true);
+    trim_system_heap();
 }
+
+/// By itself, glibc shrinks its heap only from the top, so one live block keeps all free memory below it.
+#[cfg(all(target_os = "linux", target_env = "gnu"))]
+#[expect(unsafe_code, reason = "no safe wrapper knows this call")]
+fn trim_system_heap() {
+    // SAFETY: the call takes only an integer, locks the heap, and affects only free blocks.
+    unsafe { libc::malloc_trim(0) };
+}
+
+/// Only glibc has this call.
+#[cfg(not(all(target_os = "linux", target_env = "gnu")))]
+fn trim_system_heap() {}
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
+    /// Reports the usage in MiB at this second, and returns whether memory is released. If so, `resident` MiB
+    /// remain.
+    fn releases(releaser: &mut MemoryReleaser, second: u64, used: u64, resident: u64) -> bool {
+        let release = Release { at: Millis(1000 * second), used: used << 20, resident: resident << 20 };
+        let is_due = releaser.is_due(release.at, release.used);
+        if is_due {
+            releaser.record(release);
+        }
+        is_due
+    }
+
     #[test]
     fn memory_is_released_once_after_a_large_drop_in_usage() {
-        const MIB: u64 = 1 << 20;
-        let mut watch = MemoryReleaser::default();
-        let mut due = |mebibytes: u64| watch.is_due(mebibytes * MIB);
+        let mut releaser = MemoryReleaser::default();
+        let mut due = |used| releases(&mut releaser, 0, used, used);
         assert!(!due(100));
         assert!(!due(88), "less than an eighth");
         assert!(due(87));
-        assert!(!due(87), "that was then");
+        assert!(!due(87), "already released");
         assert!(!due(80));
-        assert!(due(70), "slowly is as good");
+        assert!(due(70), "small drops add up");
         assert!(due(9));
-        assert!(!due(2), "not worth it");
+        assert!(!due(2), "less than the minimum");
+    }
+
+    #[test]
+    fn a_release_is_repeated_until_the_last_keys_have_left_their_pages() {
+        let releaser = &mut MemoryReleaser::default();
+        assert!(!releases(releaser, 0, 170, 190));
+        assert!(releases(releaser, 1, 4, 190), "most keys are deleted, but no page is free");
+        assert!(!releases(releaser, 1, 3, 190), "too soon");
+        assert!(releases(releaser, 2, 3, 190));
+        assert!(!releases(releaser, 60, 3, 190), "the server is idle");
+        assert!(releases(releaser, 61, 1, 10), "the other keys are deleted");
+        assert!(!releases(releaser, 120, 2, 10), "the memory has been returned");
+    }
+
+    #[test]
+    fn a_large_fragmented_heap_is_visited_less_often() {
+        let releaser = &mut MemoryReleaser::default();
+        assert!(!releases(releaser, 0, 9 * 1024, 10 * 1024));
+        assert!(releases(releaser, 0, 100, 10 * 1024));
+        assert!(!releases(releaser, 10, 99, 10 * 1024));
+        assert!(releases(releaser, 11, 99, 10 * 1024));
+    }
+
+    #[test]
+    fn steady_load_releases_nothing() {
+        let releaser = &mut MemoryReleaser::default();
+        assert!(!releases(releaser, 0, 2000, 2400));
+        assert!(releases(releaser, 0, 1000, 1300));
+        for second in 1..100 {
+            assert!(!releases(releaser, second, 1000 + second % 7 * 10, 1300));
+        }
     }
 }

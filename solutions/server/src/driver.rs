@@ -282,7 +282,7 @@ impl Driver {
                 continue;
             }
             self.event(|node, now| node.tick(now));
-            releaser.release_unused(used_memory());
+            releaser.release_unused(clock::now(), used_memory());
         }
     }
 }

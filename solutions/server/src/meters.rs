@@ -73,6 +73,12 @@ pub fn used_memory() -> u64 {
     u64::try_from(USED.load(Ordering::Relaxed) + local).unwrap_or(0)
 }
 
+/// The resident set size of this process in bytes; 0 if the system does not report it.
+pub(crate) fn resident_memory() -> u64 {
+    let pid = std::process::id();
+    processes::resident_memory(&[pid]).get(&pid).copied().unwrap_or(0)
+}
+
 /// Whether this process may execute the file at `path`.
 #[cfg(unix)]
 pub(crate) fn may_run(path: &str) -> bool {
@@ -122,11 +128,11 @@ impl Meters for ProcessMeters {
 
     fn resident_memory(&self) -> u64 {
         let now = self.micros();
-        let (at, bytes) =
-            self.resident.get().filter(|(at, _)| now - at < RESIDENT_PERIOD).unwrap_or_else(|| {
-                let pid = std::process::id();
-                (now, processes::resident_memory(&[pid]).get(&pid).copied().unwrap_or(0))
-            });
+        let (at, bytes) = self
+            .resident
+            .get()
+            .filter(|(at, _)| now - at < RESIDENT_PERIOD)
+            .unwrap_or_else(|| (now, resident_memory()));
         self.resident.set(Some((at, bytes)));
         bytes
     }

@@ -1,4 +1,4 @@
-//! Applies `CONFIG SET` changes to the process.
+//! Applies `CONFIG SET` changes and `MEMORY PURGE` to the process.
 
 use std::rc::Rc;
 
@@ -8,7 +8,7 @@ use node::{Host, OomScore};
 use crate::bind::listen_for_clients;
 use crate::listeners::{Listeners, PortKind};
 use crate::log::Log;
-use crate::{limits, reason};
+use crate::{allocator, limits, reason};
 
 pub(crate) struct Process {
     pub(crate) listeners: Rc<Listeners>,
@@ -57,5 +57,9 @@ impl Host for Process {
         std::fs::write(FILE, score.clamp(-1000, 1000).to_string()).map_err(failed)?;
         self.oom_score = wanted.map(|_| found);
         Ok(())
+    }
+
+    fn release_memory(&mut self) {
+        allocator::release_to_os();
     }
 }

@@ -83,8 +83,8 @@ pub enum OomScore {
     Absolute(i32),
 }
 
-/// The changes that `CONFIG SET` makes to the process. They are synchronous, because the reply must report
-/// whether they worked. By default, as in the simulator, all of them succeed.
+/// The changes that `CONFIG SET` and `MEMORY PURGE` make to the process. They are synchronous, because the
+/// reply must report whether they worked. By default, as in the simulator, all of them succeed.
 pub trait Host {
     /// Changes the working directory. Returns its absolute path, or the system's error message.
     fn enter(&mut self, dir: &str) -> Result<String, String> {
@@ -107,6 +107,9 @@ pub trait Host {
         let _ = wanted;
         Ok(())
     }
+
+    /// Returns the allocator's free memory to the operating system.
+    fn release_memory(&mut self) {}
 }
 
 /// A host on which every change succeeds.

@@ -32,6 +32,8 @@ mod generated;
 mod info_fields;
 mod limits;
 mod loading;
+#[cfg(all(target_os = "linux", target_env = "gnu"))]
+mod resident_memory;
 mod transcripts;
 
 use std::collections::BTreeMap;

@@ -21,9 +21,10 @@
 //! (`performEvictions`). A thread frees large values (`lazyfree.c`). The directives that tune these, such as
 //! `active-expire-effort`, have no effect here.
 //!
-//! One case is not sliced. Above `maxmemory`, with `noeviction` or no `volatile-*` key to evict, a write or a
-//! queued command first frees deleted values until memory is within the limit, and all clients wait. After
-//! `FLUSHALL ASYNC`, Redis refuses such commands with `OOM` until its thread has freed enough.
+//! Two cases are not sliced. Above `maxmemory`, with `noeviction` or no `volatile-*` key to evict, a write or
+//! a queued command first frees deleted values until memory is within the limit, and all clients wait. After
+//! `FLUSHALL ASYNC`, Redis refuses such commands with `OOM` until its thread has freed enough. `MEMORY PURGE`
+//! also frees all deleted values at once, whereas Redis purges only what is already free.
 
 use std::collections::VecDeque;
 
@@ -144,7 +145,8 @@ impl Node {
         self.background.ended = micros;
     }
 
-    fn free_step(&mut self) -> bool {
+    /// Frees a few deleted keys or elements. Returns false if none remain.
+    pub(super) fn free_step(&mut self) -> bool {
         self.keyspace.free_some(PARTS) == PARTS
     }
 

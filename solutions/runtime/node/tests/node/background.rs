@@ -1,7 +1,10 @@
 //! Background work is done promptly and in small steps. In virtual time, the node is woken at each deadline.
 
+use std::cell::Cell;
+use std::rc::Rc;
+
 use core_types::Millis;
-use node::{Effect, Meters, Node};
+use node::{Effect, Host, Meters, Node};
 
 use crate::harness::Process;
 
@@ -105,6 +108,28 @@ fn flushed_keys_are_freed_in_small_steps() {
         left = now;
     });
     assert_eq!(left, 0);
+}
+
+/// Counts how often the node returns memory to the operating system.
+struct Releases(Rc<Cell<usize>>);
+
+impl Host for Releases {
+    fn release_memory(&mut self) {
+        self.0.update(|count| count + 1);
+    }
+}
+
+#[test]
+fn memory_purge_frees_flushed_keys_at_once_and_releases_their_memory() {
+    let (mut process, client) = Process::with_client("");
+    let releases = Rc::new(Cell::new(0));
+    process.node.set_host(Box::new(Releases(Rc::clone(&releases))));
+    for number in 0..3 * SLICE {
+        process.call_before_disk(client, &format!("SET key:{number} v"));
+    }
+    assert_eq!(process.call_before_disk(client, "FLUSHDB\r\nMEMORY PURGE"), "+OK\r\n+OK\r\n");
+    assert_eq!(process.node.keyspace().leftovers(), 0);
+    assert_eq!(releases.get(), 1);
 }
 
 /// Reports more memory than any limit in these tests, however much is freed.

@@ -83,9 +83,16 @@ node.run_data(conn, *handler, args, false);
         b"malloc-stats" => {
             conn.encoder().verbatim("txt", b"The allocator of this server keeps no statistics\n");
         }
-        b"purge" => conn.encoder().simple("OK"),
+        b"purge" => memory_purge(node, conn),
         _ => help::answer(&mut conn.encoder(), "MEMORY"),
     }
+}
+
+fn memory_purge(node: &mut Node, conn: &mut Conn) {
+    // Even a synchronous `FLUSHALL` leaves its keys to the background work, which may not have finished.
+    while node.free_step() {}
+    node.process.host.release_memory();
+    conn.encoder().simple("OK");
 }
 
 fn memory_stats(node: &mut Node, conn: &mut Conn) {
