@@ -122,6 +122,10 @@ impl Run {
                 let reply = Client::connect(self.port)?.try_call(&["DUMP", key])?;
                 self.variables.named.insert("$dump", vec![reply.as_bytes().context("no payload")?.to_vec()]);
             }
+            ["append", count, line @ ..] => {
+                let line = line.join(" ") + "\n";
+                self.testbed.append_config(&line.repeat(self.variables.number(count)?))?;
+            }
             ["restart"] => {
                 self.testbed.servers[0].restart();
                 self.talk_to(self.port)?;

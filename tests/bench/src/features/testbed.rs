@@ -1,7 +1,11 @@
 //! The processes that a case runs against.
 
+use std::fs::OpenOptions;
+use std::io::Write;
+
 use anyhow::{Context, Result, bail};
 use system::{Cluster, Kind, Proxy, ProxyKind, Sentinel, Server, redis_tool};
+use tempfile::{NamedTempFile, TempPath};
 
 /// Running programs. Dropping it kills them.
 #[derive(Default)]
@@ -9,6 +13,8 @@ pub(super) struct Testbed {
     proxy: Option<Proxy>,
     sentinels: Vec<Sentinel>,
     pub(super) servers: Vec<Server>,
+    /// The configuration file of a `configured` server.
+    config_file: Option<TempPath>,
 }
 
 impl Testbed {
@@ -19,6 +25,7 @@ impl Testbed {
         let servers = |kind, count| (0..count).map(|_| Server::start(kind, flags)).collect();
         let servers = match words[0] {
             "server" => servers(kind, 1),
+            "configured" => return Testbed::with_config_file(kind, flags),
             "pair" => servers(kind, 2),
             "member" => vec![Server::start_member(kind, flags)],
             "cli" => servers(Kind::Redis, 1),
@@ -40,6 +47,20 @@ impl Testbed {
             testbed.sentinels = (0..3).map(|_| Sentinel::with_lines(kind, &lines)).collect();
         }
         Ok(testbed)
+    }
+
+    fn with_config_file(kind: Kind, flags: &[&str]) -> Result<Testbed> {
+        let path = NamedTempFile::new()?.into_temp_path();
+        // The file must be the first argument, so the shell puts it before the flags of the harness.
+        let prelude = format!("set -- '{}' \"$@\"", path.display());
+        let server = Server::start_in_shell(kind, &prelude, flags);
+        Ok(Testbed { servers: vec![server], config_file: Some(path), ..Testbed::default() })
+    }
+
+    /// Adds lines to the configuration file. The server reads them at its next start.
+    pub(super) fn append_config(&self, lines: &str) -> Result<()> {
+        let path = self.config_file.as_ref().context("only a `configured` server has a file")?;
+        Ok(OpenOptions::new().append(true).open(path)?.write_all(lines.as_bytes())?)
     }
 
     /// The port of the program that the steps talk to.
