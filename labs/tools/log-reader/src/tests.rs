@@ -1,6 +1,7 @@
 //! Tests with logs recorded from Redis 7.0 and 8.8. The system tests compare accounts with live servers.
 
 mod claims;
+mod newer_servers;
 mod recordings;
 mod sentences;
 mod summaries;
@@ -9,7 +10,7 @@ use chrono::TimeDelta;
 use core_types::Rng;
 
 use crate::read::{Timestamp, date, line, symptoms};
-use crate::{Account, FORMAT, Layout, Reader, word};
+use crate::{Account, FORMAT, Finding, Layout, Reader, word};
 
 /// node-0 was frozen after a `SET` of 53 bytes that its replica node-4 had not received.
 const PARTITION: [(&str, &str); 3] = [
@@ -209,6 +210,44 @@ fn a_failover_counts_once_although_the_clocks_disagree() {
         let text = account(&[("s1", SENTINELS[0].1.to_owned()), ("s2", shifted(SENTINELS[1].1, millis))]);
         assert!(text.contains(note), "{text}");
         assert_eq!(text.matches("Failover in epoch 1").count(), 1, "{text}");
+    }
+}
+
+#[test]
+fn a_failover_counts_once_although_a_sentinel_learns_of_it_again() {
+    let switch = |old, new| format!("+switch-master shop 10.0.0.{old} 6379 10.0.0.{new} 6379");
+    let failovers = |messages: &[&str]| {
+        let lines: Vec<_> = (0..).step_by(20).zip(messages.iter().copied()).collect();
+        let account = read(&[("s1", log('X', &lines))]);
+        account.conclusions().filter(|one| matches!(one.finding, Finding::Failover { .. })).count()
+    };
+    let first = switch(1, 2);
+    let second = switch(2, 3);
+    for forgets in ["Running mode=sentinel, port=26379.", "-monitor master shop 10.0.0.2 6379"] {
+        // A failed attempt, or another master's failover, may have raised the epoch meanwhile.
+        for epoch in ["+new-epoch 1", "+new-epoch 2"] {
+            assert_eq!(failovers(&["+new-epoch 1", &first, forgets, epoch, &first]), 1);
+        }
+        assert_eq!(failovers(&[&first, &second, forgets, &switch(1, 3)]), 2);
+        assert_eq!(failovers(&[&first, &second, forgets, &first, &second]), 2);
+        assert_eq!(failovers(&[&first, forgets, &first, &switch(2, 1), &first]), 3);
+    }
+}
+
+#[test]
+fn no_part_of_an_exported_date_names_a_node() {
+    let expected = account(&PARTITION);
+    for row in [
+        r#""Mar 3, 2025 @ 09:01:10.000","NODE","LINE""#,
+        r#""March 3rd 2025, 09:01:10.000","NODE","LINE""#,
+        r#""März 3. 2025, 09:01:10.000",NODE,"LINE""#,
+        r#"NODE,"September 22nd 2025, 09:01:10.000","LINE""#,
+        "Monday, September 22nd 2025 at 09:01:10 PDT\tNODE\tLINE",
+    ] {
+        let rows = |(node, log): (&str, &str)| -> String {
+            log.lines().map(|line| row.replace("NODE", node).replace("LINE", line) + "\n").collect()
+        };
+        assert_eq!(account(&[("export.csv", PARTITION.map(rows).concat())]), expected, "{row}");
     }
 }
 

@@ -4,7 +4,7 @@
 //! several promotions of the same node, so that a wrong clock does not turn one failover into two. A report
 //! that may be about a known failover, but cannot be shown to be, is left out.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::clocks::MAX_ZONES;
 use super::identity::{Identities, Node};
@@ -202,6 +202,9 @@ struct Progress<'a> {
     pending: Option<(&'a Address, usize)>,
     /// The least epoch that its configuration can have.
     least_epoch: u64,
+    /// The master to which it has last switched, and all those to which it ever has.
+    latest: Option<&'a Address>,
+    known: BTreeSet<&'a Address>,
 }
 
 /// A leader confirms a promotion with the second line, so its own switch is not another report:
@@ -242,6 +245,20 @@ fn sentinels_reports(steps: &[Step], identities: &Identities) -> Vec<Reports> {
                 progress.pending = Some((replica, confirmed.len() - 1));
             }
             Sentinel::Switch { new, .. } => {
+                // A sentinel that restarts from a template goes back to an old master, and then learns again
+                // what it has already reported:
+                // ```text
+                // s2  10:00:11.202  +switch-master shop 10.0.0.1 6379 10.0.0.2 6379
+                // s2  10:00:36.202  +switch-master shop 10.0.0.1 6379 10.0.0.2 6379
+                // ```
+                let has_forgotten =
+                    progress.latest.is_some_and(|latest| node_at(latest) != node_at(&master.address));
+                let is_known = !progress.known.insert(new);
+                if has_forgotten && is_known && progress.pending.is_none() {
+                    continue;
+                }
+                progress.latest = Some(new);
+
                 let reports = reports.entry((&master.name, new)).or_default();
                 match progress.pending.take() {
                     Some((replica, index)) if replica == new => reports.confirmed[index].lines.push(id),
@@ -255,7 +272,8 @@ fn sentinels_reports(steps: &[Step], identities: &Identities) -> Vec<Reports> {
                     // ```
                     _ => {
                         progress.least_epoch = progress.least_epoch.saturating_add(1);
-                        let epoch = step.context.epoch.filter(|epoch| *epoch == progress.least_epoch);
+                        let is_next = step.context.epoch == Some(progress.least_epoch) && !has_forgotten;
+                        let epoch = is_next.then_some(progress.least_epoch);
                         reports.heard.push(report(new, epoch));
                     }
                 }

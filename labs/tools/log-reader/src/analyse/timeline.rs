@@ -1,6 +1,6 @@
 //! The lines of all nodes in one order, and all that the analysis finds in them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use super::clocks::{self, Skew};
@@ -10,7 +10,7 @@ use super::outages::{self, Outage};
 use super::steps::{Life, Log, LogId, Step, StepId};
 use super::syncs::{self, Sync};
 use super::{context, lives, order, requests, responses, sources};
-use crate::read::{Counts, Event, Reader, Timestamp, YOU};
+use crate::read::{ConfigError, Counts, Event, Reader, Timestamp, YOU};
 
 /// The merged logs.
 pub(crate) struct Timeline {
@@ -28,6 +28,8 @@ pub(crate) struct Timeline {
     pub(crate) failovers: Vec<Failover>,
     pub(crate) outages: Vec<Outage>,
     pub(crate) counts: Counts,
+    /// The configurations that servers have refused, each with the names of their logs.
+    pub(crate) config_errors: BTreeMap<ConfigError, BTreeSet<String>>,
     pub(crate) has_years: bool,
     /// Whether the sentinels' lines name more than one master.
     pub(crate) has_several_masters: bool,
@@ -37,7 +39,7 @@ pub(crate) struct Timeline {
 
 /// Analyses all that the reader has kept.
 pub(crate) fn timeline(reader: Reader) -> Timeline {
-    let Reader { files, processes, entries, counts, keeps_routine, .. } = reader;
+    let Reader { files, processes, entries, counts, config_errors, keeps_routine, .. } = reader;
     let has_years = entries.iter().any(|entry| !matches!(entry.timestamp, Timestamp::WithoutYear(_)));
     let is_local = files.iter().any(|file| file.path == YOU);
 
@@ -68,6 +70,7 @@ pub(crate) fn timeline(reader: Reader) -> Timeline {
         skews,
         setbacks,
         counts,
+        config_errors: config_errors.found,
         has_years,
         is_local,
     }

@@ -2,15 +2,21 @@
 
 use serde_json::Value;
 
-use super::line::{self, Line, Role};
+use super::line::{self, Role};
 
 /// The fields in which log collectors name a line's source, the most specific first.
 const SOURCE_FIELDS: [&str; 7] =
     ["pod_name", "pod", "container_name", "CONTAINER_NAME", "_HOSTNAME", "hostname", "host"];
 
-/// Words of a prefix that name no node.
-const NOISE: &str = "stdout stderr f p i t z am pm utc gmt cet cest cst info notice warn warning error debug \
-                     jan feb mar apr may jun jul aug sep oct nov dec mon tue wed thu fri sat sun";
+/// The fields in which they keep the line itself.
+const TEXT_FIELDS: [&str; 3] = ["log", "message", "MESSAGE"];
+
+/// Words of a prefix that name no node: streams, levels, and the parts of a date.
+const NOISE: &str = "stdout stderr f p i t z info notice warn warning error debug at am pm \
+                     utc gmt bst cet cest eet eest msk ist jst kst est edt cst cdt mst mdt pst pdt \
+                     jan feb mar apr may jun jul aug sep sept oct nov dec mon tue wed thu fri sat sun \
+                     january february march april june july august september october november december \
+                     monday tuesday wednesday thursday friday saturday sunday";
 
 /// Converts a line with a JSON object to the server's usual form, after the name of its source. The object is
 /// either Valkey's own, or a collector's that has the server's line in one of its strings.
@@ -18,7 +24,8 @@ pub(crate) fn unwrap_json(text: &str) -> Option<String> {
     let start = text.find("{\"")?;
     let object: Value = serde_json::from_str(text[start..].trim_end().trim_end_matches(',')).ok()?;
     let source = find_source(&object).unwrap_or("");
-    Some(format!("{}{source} {}", &text[..start], find_line(&object)?))
+    let other_text = || TEXT_FIELDS.iter().find_map(|name| object[name].as_str().map(str::to_owned));
+    Some(format!("{}{source} {}", &text[..start], find_line(&object).or_else(other_text)?))
 }
 
 /// The message of a line in Valkey's JSON with what follows it, and whether it is a warning. This is much
@@ -54,17 +61,28 @@ fn find_source(value: &Value) -> Option<&str> {
 }
 
 /// The name that a line's prefix gives its source: its first word that is not part of a time or a level.
-pub(crate) fn label<'a>(line: &Line<'a>) -> Option<&'a str> {
+pub(crate) fn label(prefix: &str) -> Option<&str> {
     let is_name = |word: &&str| {
-        let is_noise = NOISE.split(' ').any(|noise| noise.eq_ignore_ascii_case(word.trim_end_matches(':')));
+        let is_noise =
+            NOISE.split(' ').any(|noise| noise.eq_ignore_ascii_case(word.trim_end_matches([':', '.'])));
         (word.starts_with(char::is_alphabetic) && !is_noise)
             || word.contains(".log")
             || word.parse::<std::net::Ipv4Addr>().is_ok()
     };
-    let word = line.prefix.split([' ', '|', '[', ']', '"', ',', ';', '>']).find(is_name)?;
+    // A CSV export quotes its date as one field, whose words can be in any language. The text after the last
+    // quote is not a whole field.
+    let fields = prefix.split_inclusive('"').filter(|field| !(field.ends_with('"') && is_date(field)));
+    let word =
+        fields.flat_map(|field| field.split([' ', '|', '[', ']', '"', ',', ';', '>'])).find(is_name)?;
     // kubectl writes `pod/NAME/CONTAINER`, and grep `FILE:` or `FILE:NUMBER:`.
     let name = word.strip_prefix("pod/").and_then(|rest| rest.split('/').next());
     name.or_else(|| word.split(':').next()).map(file_stem)
+}
+
+/// Whether a field ends with a time of day, as `March 3rd 2025, 09:01:10.000` does.
+fn is_date(field: &str) -> bool {
+    let last_word = field.trim_end_matches('"').rsplit(' ').next().unwrap_or(field);
+    last_word.contains(':') && last_word.chars().all(|ch| ch.is_ascii_digit() || ch == ':' || ch == '.')
 }
 
 /// The file that `tail` names in a heading such as `==> /var/log/redis-6.log <==`.

@@ -41,7 +41,7 @@ const SERVER: Rules = rules! { Server, f:
         => Server::OwnId { id: f.id("id")?, is_new: false },
     "IP address for this node updated to {host}" => Server::OwnHost(f.text("host")?),
     "Server initialized" | "Server started" => Server::Start,
-    "DB loaded from " => Server::DataLoaded,
+    "DB loaded from " | "DB pre-loaded from " => Server::DataLoaded,
     "Ready to accept connections" | "The server is now ready to accept connections on port {port}"
         => Server::Ready { port: f.number("port") },
     "User requested shutdown" => Server::Shutdown,
@@ -49,7 +49,12 @@ const SERVER: Rules = rules! { Server, f:
         | "==> … is not true" | "Guru Meditation" => Server::Crash,
     "Failed listening on port" | "Fatal error" | "Cannot start: " | "Unrecoverable error"
         | "Can't recover from AOF write error" | "Bad file format reading the append only file"
-        | "Sorry, the cluster configuration file" | "Sentinel config file … is not writable" => Server::Fatal,
+        | "Sorry, the cluster configuration file" | "FATAL: " | "Fatal: " | "Aborting … startup because"
+        | "Can't load module from " | "Module Configuration detected without" | "Failed opening Unix socket"
+        | "Failed finding TLS support" | "Failed to configure TLS. " | "Can't open or create append-only dir"
+        | "Configuring … at the same setting an ACL file path is invalid" | "Invalid preload-file configuration"
+        | "Failed to persist the local AOF manifest after preload" | "Configured to not listen anywhere"
+        | "Terminating server after rdb file reading failure" => Server::Fatal,
     "Replication backlog created, my new replication IDs are '{id}'"
         | "Setting secondary replication ID to {earlier}, … New replication ID is {id}"
         => Server::NewHistory { id: f.text("id")?, earlier: f.text("earlier") },
@@ -71,7 +76,9 @@ const REPLICA: Rules = rules! { Replica, f:
     "I/O error trying to sync with MASTER" => Replica::LinkFailed(LinkFailure::Transfer),
     "Failed trying to load the MASTER synchronization DB" => Replica::LinkFailed(LinkFailure::Load),
     "Can't handle RDB format version" | "Opening the temp file needed for MASTER"
-        | "Write error or short write writing to the DB dump file"
+        | "Write error or short write writing to the DB dump file" | "Error writing the received RDB"
+        | "Error finalizing the received RDB" | "Main channel closed by master"
+        | "Master connection lost while streaming" | "Master replied +CONTINUE to a full resynchronization"
         | "I/O error reading bulk count from MASTER" | "Master did not respond to command during SYNC handshake"
         => Replica::LinkFailed(LinkFailure::Other),
     "Trying a partial resynchronization …(request {id}:{offset})" | "Partial resynchronization not possible"
@@ -188,9 +195,33 @@ const SENTINEL: Rules = rules! { Sentinel, f:
     "-tilt " => Sentinel::TiltOver,
 };
 
+/// Redis 8.12 warns whenever its main thread has been off the CPU for 10 ms, which on a busy machine is every
+/// second. Only a stall of this many microseconds is long enough to explain a timeout.
+const MIN_STALL: u64 = 500_000;
+
+const STALLS: Rules = &[(
+    &["Event loop cycle off-CPU…: took {micros}us", "Slow command off-CPU…: took {micros}us"],
+    |fields| {
+        let micros: u64 = fields.number("micros")?;
+        Some(if micros >= MIN_STALL { Event::Warning } else { Event::Routine })
+    },
+)];
+
+/// Problems that a server logs only as notices.
+const NOTICES: Rules = &[(
+    &[
+        "Asynchronous AOF fsync is taking too long",
+        "Disconnecting … to renegotiate replication compression",
+        "Failover election for epoch … cannot reach quorum",
+        "Ignoring failover auth NACK",
+        "Import task … is not retried",
+    ],
+    |_| Some(Event::Warning),
+)];
+
 /// The routine messages come first, because some of them are special cases of a rule.
 static PATTERNS: LazyLock<Patterns<Option<Build>>> = LazyLock::new(|| {
-    let rules = [ACTIONS, SERVER, REPLICA, MASTER, CLUSTER, SENTINEL].into_iter().flatten();
+    let rules = [ACTIONS, SERVER, REPLICA, MASTER, CLUSTER, SENTINEL, STALLS, NOTICES].into_iter().flatten();
     let rules = rules.flat_map(|(patterns, build)| patterns.iter().map(|pattern| (*pattern, Some(*build))));
     Patterns::new(ROUTINE.iter().map(|pattern| (*pattern, None)).chain(rules))
 });
@@ -198,13 +229,15 @@ static PATTERNS: LazyLock<Patterns<Option<Build>>> = LazyLock::new(|| {
 /// Longer than any message that a server logs regularly, and shorter than those of `ha-server`'s safeguards.
 const LONG: usize = 60;
 
-/// A problem that Redis logs only as a notice.
-const SLOW_DISK: &str = "Asynchronous AOF fsync is taking too long";
-
 /// The event of a message. `None` for a routine message.
 pub(crate) fn recognise(message: &str, is_warning: bool) -> Option<Event> {
     if let Some((build, fields)) = PATTERNS.find(message) {
-        return Some(build?(&fields).unwrap_or(Event::Warning));
+        let event = build?(&fields).unwrap_or(Event::Warning);
+        return (event != Event::Routine).then_some(event);
+    }
+    // Most errors that end the process say so, and each release adds some.
+    if message.trim_end_matches('.').ends_with(". Exiting") {
+        return Some(Event::Server(Server::Fatal));
     }
     // This is the only message that begins with a value.
     if message.as_bytes().get(ID_LENGTH + 1) == Some(&b'v')
@@ -213,7 +246,7 @@ pub(crate) fn recognise(message: &str, is_warning: bool) -> Option<Event> {
         return Some(Event::Sentinel(event));
     }
     let is_safeguard = message.len() > LONG && message.contains(". Redis would ");
-    let is_problem = is_warning || is_safeguard || message.starts_with(SLOW_DISK);
+    let is_problem = is_warning || is_safeguard;
     (is_problem || symptoms::entry_for(message).is_some()).then_some(Event::Warning)
 }
 

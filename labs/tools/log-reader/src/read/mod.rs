@@ -2,7 +2,9 @@
 //!
 //! `line`, `line_prefixes` and `timestamp` find the server's line inside whatever wraps it. `messages` turns
 //! its message into an `event`, and `reader` keeps that as an `entry`, unless it only `repeats` another.
+//! The lines of `config_errors` have no time, so they are kept apart from the entries.
 
+mod config_errors;
 mod entry;
 mod event;
 pub(crate) mod line;
@@ -16,6 +18,7 @@ mod routine;
 pub(crate) mod symptoms;
 mod timestamp;
 
+pub(crate) use self::config_errors::ConfigError;
 pub(crate) use self::entry::{Counts, Entry, File, Process};
 pub use self::event::Cause;
 pub(crate) use self::event::{

@@ -5,6 +5,7 @@ use std::io::{self, BufRead, BufReader, Read};
 
 use encoding_rs_io::DecodeReaderBytes;
 
+use super::config_errors::ConfigErrors;
 use super::entry::{Counts, Entry, File, Process};
 use super::event::Event;
 use super::line::{self, Line, Role};
@@ -34,6 +35,7 @@ pub struct Reader {
     pub(crate) processes: Vec<Process>,
     pub(crate) entries: Vec<Entry>,
     pub(crate) counts: Counts,
+    pub(crate) config_errors: ConfigErrors,
     pub(crate) keeps_routine: bool,
     indices: BTreeMap<Process, usize>,
     repeats: Repeats,
@@ -77,6 +79,7 @@ impl Reader {
 
             bytes.clear();
             if input.by_ref().take(MAX_LINE).read_until(b'\n', &mut bytes)? == 0 {
+                self.config_errors.close_all();
                 return Ok(());
             }
             if !has_lines && is_binary(&bytes) {
@@ -118,7 +121,7 @@ impl Reader {
             return false;
         };
         self.note_level(is_warning);
-        !self.keeps_routine && is_routine(message, is_warning)
+        !self.keeps_routine && is_routine(message, is_warning) && !self.config_errors.may_take(message)
     }
 
     fn note_level(&mut self, is_warning: bool) {
@@ -131,6 +134,10 @@ impl Reader {
         let text = line::printable(text);
         let text = line_prefixes::unwrap_json(&text).map_or(text, |inner| line::printable(&inner));
         let line = line::parse(&text);
+        if self.takes_config_error(&text, line.as_ref()) {
+            self.counts.read += 1;
+            return;
+        }
         match line.and_then(|line| Some((line, Timestamp::parse(line.timestamp)?))) {
             Some((line, timestamp)) => {
                 self.counts.read += 1;
@@ -150,6 +157,18 @@ impl Reader {
                 None => self.counts.unreadable += 1,
             },
         }
+    }
+
+    fn takes_config_error(&mut self, text: &str, line: Option<&Line<'_>>) -> bool {
+        // The journal gives whatever a server prints the form of a line from syslog.
+        let is_from_journal =
+            |line: &Line<'_>| text.strip_suffix(line.message).is_some_and(|head| head.ends_with("]: "));
+        if let Some(line) = line.filter(|line| !is_from_journal(line)) {
+            self.config_errors.close(line_prefixes::label(line.prefix));
+            return false;
+        }
+        let path = self.heading.as_deref().unwrap_or(&self.files[self.files.len() - 1].path);
+        self.config_errors.take(text, path)
     }
 
     fn keep(&mut self, text: &str, line: &Line<'_>, timestamp: Timestamp) {
@@ -184,7 +203,7 @@ impl Reader {
     fn process_of(&mut self, line: &Line<'_>) -> usize {
         let process = Process {
             file: self.files.len() - 1,
-            label: self.heading.as_deref().or_else(|| line_prefixes::label(line)).map(str::to_owned),
+            label: self.heading.as_deref().or_else(|| line_prefixes::label(line.prefix)).map(str::to_owned),
             is_sentinel: line.role == Role::Sentinel,
             pid: if line.role == Role::Child { String::new() } else { line.pid.to_owned() },
         };

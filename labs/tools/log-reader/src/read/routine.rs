@@ -13,6 +13,7 @@ pub(crate) const ROUTINE: &[&str] = &[
     "You requested maxclients", "Server can't set maximum open files", "Current maximum open files",
     "systemd supervision requested", "Failed to write PID file", "Received SIG", "Redis is now ready to exit",
     "Valkey is now ready to exit", "Sentinel is now ready to exit", "Removing the pid file",
+    "WARNING: the cluster bus port is not authenticated", "Missing implement of connection type tls",
 
     // A crash report has these before the line that says what has failed.
     "=== ASSERTION FAILED", "client->", "!!! Software Failure", "--------",

@@ -10,7 +10,7 @@ use super::text::{by_count, listed};
 use super::{rows, sentences, table, titles};
 use crate::analyse::{Step, StepId, Timeline};
 use crate::conclude::{Conclusion, Finding, Incident};
-use crate::read::{Event, Sentinel, date, duration};
+use crate::read::{Event, Sentinel, date, duration, symptoms};
 
 /// The size for which a report in a pipe is made.
 const COLUMNS: usize = 80;
@@ -63,7 +63,7 @@ pub(crate) fn report(timeline: &Timeline, incidents: &[Incident], layout: Layout
         lines.extend(report.incident(incident, lines.len() + notes.len()));
         lines.extend(layout.all.then(String::new));
     }
-    if incidents.is_empty() {
+    if incidents.is_empty() && timeline.config_errors.is_empty() {
         lines.extend(report.paragraphs(&[NOTHING]));
     }
     lines.extend(notes);
@@ -103,10 +103,30 @@ pub(crate) fn original_lines(timeline: &Timeline, incidents: &[Incident], all: b
     lines.into_iter().map(|line| line + "\n").collect()
 }
 
-/// What limits the whole account, and the warnings that precede all incidents.
+/// The refused configurations. Their lines have no time, so they belong to no incident.
+fn config_errors(timeline: &Timeline) -> Vec<String> {
+    let mut notes = Vec::new();
+    for (error, logs) in &timeline.config_errors {
+        let logs = listed(logs.iter().map(|name| if name == "-" { "the input" } else { name }));
+        let directive = error.directive.as_ref().map(|name| format!(" at {name}")).unwrap_or_default();
+        let reason = error.reason.as_deref().unwrap_or_default().trim_end_matches('.');
+        let quote = if reason.is_empty() { String::new() } else { format!(": “{reason}”") };
+        notes.push(format!(
+            "Lines without a time in {logs} show that a server exited with an error in its configuration{directive}{quote}."
+        ));
+        notes.extend(symptoms::entry_for(reason).map(reference));
+    }
+    notes
+}
+
+fn reference(entry: &str) -> String {
+    format!("Read  the book, troubleshooting.html#{entry}")
+}
+
+/// What no incident has, what limits the whole account, and the warnings that precede all incidents.
 fn notes(timeline: &Timeline, incidents: &[Incident]) -> Vec<String> {
     let Timeline { logs, skews, setbacks, counts, .. } = timeline;
-    let mut notes = Vec::new();
+    let mut notes = config_errors(timeline);
     if !skews.is_empty() {
         let differences = listed(skews.iter().map(|skew| {
             let direction = if skew.ahead > 0 { "ahead of" } else { "behind" };
@@ -224,7 +244,7 @@ impl Report<'_> {
 
         let mut lines = self.paragraphs(&sentences);
         let entries = titles::entries(self.timeline, incident).into_iter().take(2);
-        lines.extend(entries.map(|entry| format!("Read  the book, troubleshooting.html#{entry}")));
+        lines.extend(entries.map(reference));
         lines
     }
 
