@@ -3,8 +3,8 @@
 /** @import { Bug } from "./types.js" */
 import { t } from "../language.js";
 
-const VALKEY = "Valkey 9.1";
-const REDIS = "Redis 8.8";
+const VALKEY = "Valkey 9";
+const REDIS = "Redis 8";
 
 /** @type {Bug[]} */
 export const BUGS = [

@@ -46,6 +46,7 @@ export const WARNINGS = {
     repeated: values => t("One file has several values for {names}, and the last one was used. If these are the files of several nodes, paste each with its command, such as `cat replica.conf`.", values),
     corrected: values => t("A later paste has replaced an earlier value of {names}.", values),
     "min-replicas": () => t("`min_slaves_good_slaves` shows that `min-replicas-to-write` is set, but not its value. Add the output of `CONFIG GET min-replicas-*`."),
+    "not-modelled": values => t("The text sets {names}, which can change a failover. The test imitates Redis 7.0 and plays the failures without that, so your results may differ.", values),
     include: () => t("The configuration includes another file, which may change any setting. Add the output of `CONFIG GET *`."),
     changed: () => t("The text has a command that changes the deployment. Only output is read, so check that it comes from after the change."),
     "no-slots": () => t("Nodes without slots were left out, because they hold no data and have no vote."),

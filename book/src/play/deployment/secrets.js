@@ -23,7 +23,7 @@ const SECRET = new RegExp([
 const OPTION = /(-cli\s.{0,200}?(?:-a|--pass)\s)(?:[^\s"'`\\(]{1,200}|"[^"\\`(]{0,200}"|'[^']{0,200}')(?=\s+(?:-{1,2}[a-z]|cluster |config |info\b|sentinel |role\b))/i;
 
 /** `CONFIG GET` prints a value on the line below its name. */
-const NAME_ALONE = new RegExp(String.raw`^\s{0,40}(?:> ?){0,5}(?:\d{1,4}\) )?"?(?:tls-(?:client-)?)?(?:${DIRECTIVES})"?,?\s{0,9}$`, "i");
+const NAME_ALONE = new RegExp(String.raw`^\s{0,40}(?:> ?){0,5}(?:\d{1,4}\) )?"?(?:tls-(?:client-|alt-)?)?(?:${DIRECTIVES})"?,?\s{0,9}$`, "i");
 const NAME_AFTER_PREFIX = new RegExp(String.raw`(?:[|\]\t]|\dZ)\s{0,9}(?:\d{1,4}\) )?"?[\w-]{0,11}(?:${DIRECTIVES})"?\s{0,9}$`, "i");
 const NAME_WITH_REMARK = new RegExp(String.raw`\d\) "[\w-]{0,11}(?:${DIRECTIVES})"\s`, "i");
 
@@ -31,7 +31,7 @@ const NAME_WITH_REMARK = new RegExp(String.raw`\d\) "[\w-]{0,11}(?:${DIRECTIVES}
 const NAME_IN_LIST = new RegExp(String.raw`^\s{0,40}- (?:["']?--(?:${DIRECTIVES})|name: \S{0,60}(?:password|_auth|_pass))["']?\s{0,9}$`, "i");
 
 /** An empty password may have no line of its own. Then the next directive follows its name, and has to stay. */
-const DIRECTIVE = /^(?:append(?:only|fsync)|save|port|bind|(?:slave|replica)of|availability-zone|(?:min|repl|replica|slave|cluster)-(?:replicas|slaves?|replica|priority|timeout|ping|backlog|diskless|announce|enabled|node|require|migration|allow)[a-z-]{0,30})(?:\s|$)/;
+const DIRECTIVE = /^(?:append(?:only|fsync)|save|port|bind|(?:slave|replica)of|availability-zone|preload-file|shutdown-on-sigterm|(?:min|repl|replica|slave|cluster)-(?:replicas|slaves?|replica|priority|timeout|ping|backlog|diskless|announce|enabled|node|require|migration|allow)[a-z-]{0,30})(?:\s|$)/;
 
 /** A whole reply on one line, as CSV, JSON or a Python value. */
 const ONE_LINE_REPLY = /^\s{0,40}[[{]{0,2}\s?["'][\w.-]{1,60}["'][:,]/;

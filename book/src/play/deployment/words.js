@@ -166,6 +166,6 @@ export function consequence(/** @type {Outcome} */ outcome) {
 
 export function bugText(/** @type {Bug} */ { title, fixedIn }) {
     if (!fixedIn) return t("This result depends on bugs of Redis 7.0 that `ha-server` fixes. We have not tested newer versions for them.");
-    const versions = fixedIn.length ? t("It is fixed in {versions}.", { versions: list(fixedIn) }) : t("Redis 8.8 and Valkey 9.1 still have it.");
+    const versions = fixedIn.length ? t("It is fixed in {versions}.", { versions: list(fixedIn) }) : t("Redis 8 and Valkey 9 still have it.");
     return sentences(t("This result depends on a bug of Redis 7.0: “{title}”.", { title }), versions);
 }

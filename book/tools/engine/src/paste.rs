@@ -52,6 +52,7 @@ mod replies;
 mod sentinel_group;
 mod sentinels;
 mod settings;
+mod unmodelled;
 mod unsupported_formats;
 mod zones;
 

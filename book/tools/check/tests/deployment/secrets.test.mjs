@@ -43,3 +43,9 @@ test("the pattern without lookbehind masks exactly what the one with lookbehind 
     }
     assert.ok(masked > SEEDS / 4 && masked < SEEDS, `${masked} of ${SEEDS} lines were masked`);
 });
+
+test("the password of each key file is masked in the reply to CONFIG GET", () => {
+    for (const name of ["tls-key-file-pass", "tls-client-key-file-pass", "tls-alt-key-file-pass"]) {
+        assert.deepEqual(withoutSecrets([name, PASSWORD, "appendonly", "yes"]), [name, "***", "appendonly", "yes"]);
+    }
+});

@@ -118,7 +118,8 @@ impl Reader {
         }
         // A chat may have joined all lines into one.
         let (all, count) = (words(&text), self.facts.members.len());
-        for (start, _) in all.windows(3).enumerate().filter(|(_, three)| is_start(three)) {
+        for (start, three) in all.windows(3).enumerate().filter(|(_, three)| is_start(three)) {
+            self.take_address_extras(three[1]);
             let member = member(&all[start..]).ok_or_else(|| self.malformed(CLUSTER_NODES))?;
             self.facts.members.push(Member { origin: self.origin, ..member });
         }

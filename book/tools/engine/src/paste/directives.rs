@@ -7,6 +7,7 @@ use super::address::{Address, is_plain};
 use super::error::Refusal;
 use super::facts::{Form, Peer, Role, Section};
 use super::reader::{Outcome, Reader, canonical, find, is_number};
+use super::unmodelled::UNMODELLED;
 use crate::scenes::{MAX_SERVERS, SENTINEL_SETTINGS};
 
 /// The directives that change the outcome of a failure.
@@ -18,7 +19,7 @@ pub(super) const MODELLED: &str = "appendonly appendfsync save min-replicas-to-w
 pub(super) const IDENTITY: &str = "replicaof cluster-enabled port bind availability-zone replica-announce-ip \
     replica-announce-port cluster-announce-ip cluster-announce-port";
 pub(super) const PASSWORDS: &str = "requirepass masterauth primaryauth auth-pass sentinel-pass \
-    tls-key-file-pass tls-client-key-file-pass";
+    tls-key-file-pass tls-client-key-file-pass tls-alt-key-file-pass";
 const SENTINEL_LINES: &str = "monitor myid known-replica known-sentinel announce-ip announce-port";
 const SENTINEL_CONF: &str = "sentinel.conf";
 /// A line of words that begins with a directive's name is a sentence, such as "save the file first".
@@ -65,6 +66,8 @@ impl Reader {
                 .all(|word| is_word(word) && find("yes no monitor", &canonical(word)).is_none());
         if let Some(name) = find(PASSWORDS, &name).or(find("user", &name)) {
             self.note(name, Some("password"));
+        } else if let Some(name) = find(UNMODELLED, &name) {
+            self.take_unmodelled(name, values);
         } else if is_sentence {
             return Ok(false);
         } else if "sentinel".starts_with(line) && self.is_in_sentinel_file() {
@@ -76,7 +79,7 @@ impl Reader {
         } else if name == "include" && values.len() == 1 {
             self.warn("include", "");
             self.note("include", Some("not-modelled"));
-        } else if name == "vars" || self.directives.contains(&name) {
+        } else if name == "vars" || self.is_directive(&name) {
             self.note(&first.to_ascii_lowercase(), Some("not-modelled"));
         } else {
             return Ok(false);
@@ -92,7 +95,8 @@ impl Reader {
         if find(IDENTITY, name).is_some() {
             return self.identify(form, name, values);
         }
-        let (origin, mut value) = (self.origin, values.join(" "));
+        let origin = self.origin;
+        let mut value = self.modelled_value(name, values.join(" "));
         let known = self.section(form).settings.get(name).map(|(_, known)| known.clone());
         match known {
             Some(known) if form == Form::File && name == "save" && !value.is_empty() => {

@@ -40,15 +40,17 @@ pub(super) struct Reader {
     pub(super) facts: Facts,
     pub(super) context: Context,
     pub(super) replies: Replies,
-    /// The names of the directives that our node knows.
-    pub(super) directives: BTreeSet<String>,
+    /// The names of the directives that our node lists in `CONFIG GET *`.
+    directives: BTreeSet<String>,
+    defaults: Config,
     open: BTreeMap<Form, Section>,
 }
 
 pub(super) fn read(texts: &[&str]) -> Outcome<Facts> {
-    let all = Config::default().get_matching(ArgsBuf::from_parts(["*"]).as_args());
+    let defaults = Config::default();
+    let all = defaults.get_matching(ArgsBuf::from_parts(["*"]).as_args());
     let directives = all.into_iter().map(|(name, _)| canonical(name.as_ref())).collect();
-    let mut reader = Reader { directives, ..Reader::default() };
+    let mut reader = Reader { directives, defaults, ..Reader::default() };
     for text in texts {
         let lines: Vec<_> = text.split('\n').map(|line| line.trim_start_matches('\u{feff}').trim()).collect();
         let (start, mut index) = (reader.origin.line, 0);
@@ -181,6 +183,14 @@ impl Reader {
         let origin = self.origin;
         let new = || Section { origin, form, own: address.clone(), role: *role, ..Section::default() };
         self.open.entry(form).or_insert_with(new)
+    }
+
+    /// Whether our node knows this directive. It hides those of newer servers from a pattern.
+    pub(super) fn is_directive(&self, name: &str) -> bool {
+        let is_name =
+            name.contains('-') && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-');
+        self.directives.contains(name)
+            || is_name && !self.defaults.get_matching(ArgsBuf::from_parts([name]).as_args()).is_empty()
     }
 
     pub(super) fn is_in_sentinel_file(&self) -> bool {

@@ -7,6 +7,7 @@ use super::directives::{IDENTITY, MODELLED, PASSWORDS};
 use super::facts::{Form, Origin};
 use super::reader::{Outcome, Reader, canonical, find, is_number};
 use super::records::{Record, SENTINEL_KEYS, SHARD_KEYS, Shard};
+use super::unmodelled::UNMODELLED;
 
 /// The value of this directive is `ip`, which must not be taken for a key.
 const ENDPOINT_TYPE: &str = "cluster-preferred-endpoint-type";
@@ -69,7 +70,7 @@ impl Reader {
     fn key(&self, item: &str) -> Option<&'static str> {
         let name = canonical(item);
         let shard_keys = if self.replies.shard.is_some() { SHARD_KEYS } else { "slots" };
-        let lists = [MODELLED, IDENTITY, PASSWORDS, SENTINEL_KEYS, shard_keys, ENDPOINT_TYPE];
+        let lists = [MODELLED, UNMODELLED, IDENTITY, PASSWORDS, SENTINEL_KEYS, shard_keys, ENDPOINT_TYPE];
         let is_lower_case = !item.starts_with(char::is_uppercase);
         lists.into_iter().find_map(|list| find(list, &name)).filter(|_| is_lower_case)
     }
@@ -86,10 +87,8 @@ impl Reader {
             "name" => true,
             _ if line.is_empty() => true,
             "save" => is_number(first),
-            "replicaof" => {
-                words.len() == 2 && !next.contains(' ') && !self.directives.contains(&canonical(first))
-            }
-            ENDPOINT_TYPE => true,
+            "replicaof" => words.len() == 2 && !next.contains(' ') && !self.is_directive(&canonical(first)),
+            ENDPOINT_TYPE | "shutdown-on-sigterm" | "shutdown-on-sigint" => true,
             _ => self.key(first).is_none(),
         };
         self.take_item(if is_value { line } else { "" })?;
@@ -172,6 +171,8 @@ impl Reader {
         let current = std::mem::replace(&mut self.origin, origin);
         if find(PASSWORDS, key).is_some() {
             self.note(key, Some("password"));
+        } else if find(UNMODELLED, key).is_some() {
+            self.take_unmodelled(key, &item.split_whitespace().collect::<Vec<_>>());
         } else if key != ENDPOINT_TYPE && !self.take_pair(key, item)? {
             self.set(Form::Reply, key, &item.split_whitespace().collect::<Vec<_>>())?;
         }
@@ -183,6 +184,8 @@ impl Reader {
     fn end_key(&mut self) -> Outcome {
         match self.replies.key.take() {
             Some((_, "name" | "role")) if !self.replies.record.is_open() => Ok(()),
+            // Its default is empty, so a reply may end with its name.
+            Some((_, "preload-file")) => Ok(()),
             Some((origin, key)) if find(PASSWORDS, key).is_none() => {
                 self.origin = origin;
                 Err(self.malformed("redis-cli"))

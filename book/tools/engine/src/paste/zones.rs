@@ -15,7 +15,7 @@ impl Reader {
         let mut words = line.split(is_separator).filter(|word| !word.is_empty()).peekable();
         // A configuration file has examples with addresses in its comments.
         let first = words.peek().map(|word| canonical(word)).unwrap_or_default();
-        if line.starts_with('#') && (first == "sentinel" || self.directives.contains(&first)) {
+        if line.starts_with('#') && (first == "sentinel" || self.is_directive(&first)) {
             return;
         }
         for word in words.map(|word| word.trim_end_matches(['.', ':'])) {

@@ -95,6 +95,61 @@ fn a_password_in_a_reply_is_dropped_and_the_next_setting_is_read() {
     }
 }
 
+/// A setting in a file, and in three forms of the reply to `CONFIG GET`, each followed by `appendonly yes`.
+fn forms(name: &str, value: &str) -> [String; 4] {
+    [
+        format!("{name} {}\nappendonly yes", if value.is_empty() { "\"\"" } else { value }),
+        format!("{name}\n{value}\nappendonly\nyes"),
+        format!("1) \"{name}\"\n2) \"{value}\"\n3) \"appendonly\"\n4) \"yes\""),
+        json!([name, value, "appendonly", "yes"]).to_string(),
+    ]
+}
+
+#[test]
+fn a_newer_setting_that_changes_a_failover_gets_a_warning() {
+    for (name, value, warned) in [
+        ("cluster-replica-no-failover", "if-empty", "cluster-replica-no-failover if-empty"),
+        ("cluster-slave-no-failover", "IF-EMPTY", "cluster-replica-no-failover if-empty"),
+        ("cluster-replica-priority", "5", "cluster-replica-priority"),
+        ("cluster-manual-failover-timeout", "100", "cluster-manual-failover-timeout"),
+        ("shutdown-on-sigterm", "nosave force now failover", "shutdown-on-sigterm failover"),
+        ("preload-file", "rdb:/s3cret-word", "preload-file"),
+    ] {
+        for form in forms(name, value) {
+            let answer = read(&paste(&[&form]));
+            assert_eq!(answer["warnings"], json!([{ "code": "not-modelled", "names": [warned] }]), "{form}");
+            assert_eq!(answer["settings"], json!({ "appendonly": "yes" }), "{form}");
+        }
+    }
+
+    let nodes = sample("valkey-9", "cluster").replacen(",tls-port=0", ",replica-priority=5,tls-port=0", 1);
+    assert!(paste(&[&nodes]).contains(r#"{"code":"not-modelled","names":["cluster-replica-priority"]}"#));
+}
+
+#[test]
+fn a_newer_setting_without_that_effect_disturbs_nothing() {
+    for (name, value) in [
+        ("cluster-replica-priority", "0"),
+        ("preload-file", ""),
+        ("shutdown-on-sigterm", "save"),
+        ("io-threads-client-types", "replica"),
+        ("tls-alt-key-file-pass", PASSWORD),
+    ] {
+        for form in forms(name, value) {
+            let answer = read(&paste(&[&form]));
+            assert_eq!(answer["warnings"], json!([]), "{form}");
+            assert_eq!(answer["settings"], json!({ "appendonly": "yes" }), "{form}");
+            assert_eq!(answer["ignored"][0]["name"], name, "{form}");
+        }
+    }
+}
+
+#[test]
+fn a_newer_directive_that_our_node_accepts_is_recognised() {
+    let answer = read(&paste(&["appendonly yes\nset-max-listpack-entries 128"]));
+    assert_eq!(answer["ignored"][0]["why"], "not-modelled");
+}
+
 #[test]
 fn a_sample_that_is_cut_off_gets_either_hosts_or_an_error() {
     for kind in ["cluster", "sentinel"] {
