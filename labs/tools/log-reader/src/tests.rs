@@ -235,13 +235,15 @@ fn a_failover_counts_once_although_a_sentinel_learns_of_it_again() {
 }
 
 #[test]
-fn no_part_of_an_exported_date_names_a_node() {
+fn an_export_keeps_its_nodes_apart_with_any_date_and_order_of_columns() {
     let expected = account(&PARTITION);
     for row in [
         r#""Mar 3, 2025 @ 09:01:10.000","NODE","LINE""#,
         r#""March 3rd 2025, 09:01:10.000","NODE","LINE""#,
         r#""März 3. 2025, 09:01:10.000",NODE,"LINE""#,
         r#"NODE,"September 22nd 2025, 09:01:10.000","LINE""#,
+        r#""March 3rd 2025, 09:01:10.000","LINE",NODE"#,
+        r#""LINE";"Mar 3, 2025 @ 09:01:10.000";"NODE""#,
         "Monday, September 22nd 2025 at 09:01:10 PDT\tNODE\tLINE",
     ] {
         let rows = |(node, log): (&str, &str)| -> String {

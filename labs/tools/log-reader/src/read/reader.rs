@@ -133,6 +133,7 @@ impl Reader {
     fn add(&mut self, text: &str) {
         let text = line::printable(text);
         let text = line_prefixes::unwrap_json(&text).map_or(text, |inner| line::printable(&inner));
+        let text = line_prefixes::with_line_as_last_field(&text).unwrap_or(text);
         let line = line::parse(&text);
         if self.takes_config_error(&text, line.as_ref()) {
             self.counts.read += 1;
