@@ -24,7 +24,9 @@
 //! - `CONFIG REWRITE` repeats a directive after an included file that sets it, even with its default value.
 //!   In Redis, the included file's old value can return at the next start.
 //! - Files that Redis 8 or Valkey 9 has rewritten can be read: their new names for old directives are
-//!   accepted, and so are their new tuning directives, without effect.
+//!   accepted, and so are their new tuning directives and values, without effect. A setting that asks for
+//!   behaviour which this server lacks, such as `preload-file` or `maxmemory-policy allkeys-lrm`, is refused
+//!   as a setting of a newer server.
 //! - After `rename-command`, a command from a master or an append-only file is also recognized by its
 //!   original name. Redis writes that name itself, as in `DEL` for an expired key, and then cannot read it.
 
@@ -35,6 +37,7 @@ mod ignored;
 mod limits;
 mod load;
 mod mode;
+mod newer_values;
 mod newer_versions;
 mod process;
 mod rewrite;
@@ -68,6 +71,9 @@ pub const NAME: &str = "ha-server";
 pub const VERSION: &str = env!("CARGO_PKG_VERSION");
 /// The Redis release whose behaviour we follow. Clients and other nodes read it.
 pub const REDIS_VERSION: &str = "7.0.15";
+
+/// The words of the ACL rules of each user or role, by its name.
+pub type RulesByName = BTreeMap<Vec<u8>, Vec<Vec<u8>>>;
 
 /// Every directive's value. `Config::default()` suits a simulated node, which has no save points. A real
 /// server gets its configuration from [`Config::for_server`].
@@ -282,10 +288,12 @@ pub struct Config {
     pub auto_aof_rewrite_min_size: u64,
     /// Load an append-only file that ends in the middle of a command.
     pub aof_load_truncated: bool,
-    /// The lines `user name rule …`, without the first word.
-    pub users: Vec<Vec<Vec<u8>>>,
+    /// The lines `user name rule …`.
+    pub users: RulesByName,
     /// The `user` lines of included files. A later line of the main file replaces one in `users`.
-    pub included_users: Vec<Vec<Vec<u8>>>,
+    pub included_users: RulesByName,
+    /// Valkey's lines `role name rule …`.
+    pub roles: RulesByName,
     /// The value of `--requirepass`, which overrides the file at the next start too. Empty for no password.
     pub requirepass_flag: Option<String>,
     /// The directives that included files set.
@@ -306,6 +314,8 @@ pub struct Config {
     pub aof_disable_auto_gc: bool,
     /// The values of the directives that have no effect here, by name. They are shown as they were set.
     pub ignored: BTreeMap<&'static str, String>,
+    /// The values of newer servers, by directive, that are shown in place of the older values in use.
+    pub newer_values: BTreeMap<&'static str, String>,
     /// Directives that were given, but do not apply in this [`Mode`].
     pub unused: Vec<&'static str>,
 }
@@ -433,8 +443,9 @@ impl Default for Config {
             auto_aof_rewrite_percentage: 100,
             auto_aof_rewrite_min_size: 64 << 20,
             aof_load_truncated: true,
-            users: Vec::new(),
-            included_users: Vec::new(),
+            users: BTreeMap::new(),
+            included_users: BTreeMap::new(),
+            roles: BTreeMap::new(),
             requirepass_flag: None,
             included: Vec::new(),
             acl_file: None,
@@ -445,6 +456,7 @@ impl Default for Config {
             aof_timestamp_enabled: false,
             aof_disable_auto_gc: false,
             ignored: BTreeMap::new(),
+            newer_values: BTreeMap::new(),
             unused: Vec::new(),
         }
     }
@@ -455,6 +467,10 @@ impl Config {
     pub fn notes(&self) -> Vec<String> {
         let lines = [
             ("These directives are taken and have no effect here", self.without_effect()),
+            (
+                "These directives have a value of a newer server, and use the closest older one",
+                self.newer_values.keys().copied().collect(),
+            ),
             ("A sentinel has no data, and takes no notice of these directives", self.unused.clone()),
         ];
         let lines = lines.into_iter().filter(|(_, names)| !names.is_empty());

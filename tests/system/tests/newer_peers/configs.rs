@@ -64,3 +64,38 @@ fn our_sentinel_reads_the_config_file_of_a_newer_sentinel() {
         assert_eq!(ours.master_port(), Some(master.port()));
     });
 }
+
+/// A failure names what a new release has added, and `acl/newer_names.rs` of the node lacks.
+#[test]
+fn our_acl_rules_can_name_every_command_and_category_of_newer_servers() {
+    let ours = Server::start(Kind::Ours, &[]);
+    each_newer(|newer| {
+        let server = Server::start(newer, &[]);
+        let mut client = ours.client();
+        let mut refused = Vec::new();
+        for (query, prefix) in [("COMMAND LIST", "-"), ("ACL CAT", "-@")] {
+            let Frame::Array(names) = server.run(query) else { panic!("a list") };
+            for name in &names {
+                let rule = format!("{prefix}{}", text_of(name));
+                if let Frame::Error(_) = client.call(&["ACL", "SETUSER", "bob", &rule]) {
+                    refused.push(rule);
+                }
+            }
+        }
+        assert!(refused.is_empty(), "{newer:?}: {refused:?}");
+    });
+}
+
+/// A failure names what a new release has added, and `config/newer_versions.rs` of the node lacks.
+#[test]
+fn our_server_knows_every_directive_of_newer_servers() {
+    let ours = Server::start(Kind::Ours, &[]);
+    each_newer(|newer| {
+        let Frame::Array(fields) = Server::start(newer, &[]).run("CONFIG GET *") else { panic!("a list") };
+        let mut client = ours.client();
+        let names = fields.chunks(2).map(|pair| text_of(&pair[0]));
+        let unknown: Vec<String> =
+            names.filter(|name| client.call(&["CONFIG", "GET", name]) == Frame::Array(Vec::new())).collect();
+        assert!(unknown.is_empty(), "{newer:?}: {unknown:?}");
+    });
+}

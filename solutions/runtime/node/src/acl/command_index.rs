@@ -11,12 +11,6 @@ pub(super) struct Entry {
     categories: u32,
 }
 
-impl Entry {
-    pub(super) fn is_in(&self, category: usize) -> bool {
-        self.categories & (1 << category) != 0
-    }
-}
-
 /// All commands. The supported ones come first, in the order of [`table::specs`].
 pub(super) fn all() -> &'static [Entry] {
     static ALL: OnceLock<Vec<Entry>> = OnceLock::new();
@@ -36,6 +30,16 @@ fn bits<'a>(categories: impl Iterator<Item = &'a str>) -> u32 {
 /// The index of a category in [`CATEGORIES`].
 pub(super) fn category(name: &[u8]) -> Option<usize> {
     CATEGORIES.iter().position(|known| known.as_bytes().eq_ignore_ascii_case(name))
+}
+
+/// The indexes of the commands in a category.
+pub(super) fn members(category: usize) -> &'static [usize] {
+    static MEMBERS: OnceLock<[Vec<usize>; CATEGORIES.len()]> = OnceLock::new();
+    let members_of = |category: usize| -> Vec<usize> {
+        let bit = 1u32 << category;
+        (0..all().len()).filter(|index| all()[*index].categories & bit != 0).collect()
+    };
+    &MEMBERS.get_or_init(|| std::array::from_fn(members_of))[category]
 }
 
 /// The index of a command, or of a subcommand given by its full name.

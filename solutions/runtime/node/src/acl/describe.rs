@@ -3,9 +3,19 @@
 use std::io::Write;
 
 use super::command_index;
-use super::selector::Selector;
+use super::selector::{Selector, is_newer_name};
 use super::user::User;
 use crate::table::CATEGORIES;
+
+/// How the rules for commands are written.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Wording {
+    /// As they were given. Files need this, because a category has more commands on a newer server: in place
+    /// of a list of most hash commands, `+@hash` would also allow `HEXPIRE` there.
+    AsGiven,
+    /// Summarised by the categories that fit best, as Redis 7.0 shows them.
+    Summary,
+}
 
 impl User {
     /// The user's flags, in Redis's order.
@@ -19,29 +29,43 @@ impl User {
         flags.into_iter().filter(|(_, set)| *set).map(|(word, _)| word).collect()
     }
 
-    /// The line `user name …` for a configuration file.
-    pub(crate) fn line(&self, name: &[u8]) -> Vec<u8> {
+    /// The line `user name …`.
+    pub(super) fn line(&self, name: &[u8], wording: Wording) -> Vec<u8> {
         let mut line = [b"user ", name, b" ", self.flags().join(" ").as_bytes()].concat();
         for password in &self.passwords {
             line.extend([b" #", password.as_bytes()].concat());
         }
-        for (index, selector) in self.selectors.iter().enumerate() {
-            let text = selector.describe();
-            line.extend(if index == 0 { [b" ", &*text].concat() } else { [b" (", &*text, b")"].concat() });
+        line.push(b' ');
+        line.extend(describe_selectors(&self.selectors, wording));
+        if !self.roles.is_empty() {
+            line.extend(b" role=");
+            line.extend(self.roles.join(&b','));
         }
         line
     }
 }
 
+/// The rules of the root selector, followed by those of each other selector in parentheses.
+pub(super) fn describe_selectors(selectors: &[Selector], wording: Wording) -> Vec<u8> {
+    let mut text = selectors[0].describe(wording);
+    for selector in &selectors[1..] {
+        text.extend(b" (");
+        text.extend(selector.describe(wording));
+        text.push(b')');
+    }
+    text
+}
+
 impl Selector {
-    fn describe(&self) -> Vec<u8> {
+    fn describe(&self, wording: Wording) -> Vec<u8> {
         let mut words = Vec::new();
         words.extend(Some(self.keys_text()).filter(|text| !text.is_empty()));
         if !self.all_channels {
             words.push(b"resetchannels".to_vec());
         }
         words.extend(Some(self.channels_text()).filter(|text| !text.is_empty()));
-        words.push(self.commands_text());
+        words.extend(self.databases_text().map(String::into_bytes));
+        words.push(self.commands_text(wording));
         words.join(&b' ')
     }
 
@@ -70,9 +94,29 @@ impl Selector {
         words.collect::<Vec<_>>().join(&b' ')
     }
 
-    /// The command rules: first `+@all` or `-@all`, then the categories that fit best, then single commands
-    /// for the remaining differences. `so_far` tracks the effect of the rules chosen so far.
-    pub(crate) fn commands_text(&self) -> Vec<u8> {
+    /// The rule for databases, if they are restricted.
+    pub(crate) fn databases_text(&self) -> Option<String> {
+        self.databases.rule()
+    }
+
+    /// The command rules, starting with `+@all` or `-@all`.
+    pub(crate) fn commands_text(&self, wording: Wording) -> Vec<u8> {
+        // A summary is computed from the commands of Redis 7.0, so it would omit the rules for newer ones.
+        let has_newer_rule = || self.command_rules.iter().any(|rule| is_newer_name(&rule[1..]));
+        if wording == Wording::Summary && !has_newer_rule() {
+            return self.summary();
+        }
+        let mut text = if self.future { b"+@all" } else { b"-@all" }.to_vec();
+        for rule in &self.command_rules {
+            text.push(b' ');
+            text.extend(rule);
+        }
+        text
+    }
+
+    /// First `+@all` or `-@all`, then the categories that fit best, then single commands for the remaining
+    /// differences. `so_far` tracks the effect of the rules chosen so far.
+    fn summary(&self) -> Vec<u8> {
         let mut so_far = Selector::new(false);
         let mut text = b"-@all".to_vec();
         if self.future {
@@ -108,10 +152,9 @@ impl Selector {
         let mut found = Vec::new();
         loop {
             let fits = |category: usize| {
-                let indexes = (0..rest.commands.len()).filter(|at| command_index::all()[*at].is_in(category));
-                let (same, other): (Vec<usize>, Vec<usize>) =
-                    indexes.partition(|index| rest.commands[*index] != self.future);
-                (same.len(), other.len())
+                let members = command_index::members(category);
+                let same = members.iter().filter(|index| rest.commands[**index] != self.future).count();
+                (same, members.len() - same)
             };
             let candidates = (0..CATEGORIES.len()).filter(|category| !found.contains(category));
             let useful = candidates

@@ -1,14 +1,19 @@
 //! Parses the ACL file (`aclfile`), in any encoding, at startup and for `ACL LOAD`.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 use core_types::show_bytes;
 
 use super::selector::RuleError;
-use super::{Acl, User, UserError, is_word, rules_of};
+use super::{Acl, Role, User, UserError, is_word, rules_of};
 
-/// Users by name.
-pub(crate) type Users = Vec<(Vec<u8>, User)>;
+/// The users and roles of an ACL file, by name.
+#[derive(Debug, Default)]
+pub(crate) struct Users {
+    users: BTreeMap<Vec<u8>, User>,
+    roles: BTreeMap<Vec<u8>, Role>,
+}
 
 /// The invalid lines of an ACL file, with their numbers. [`fmt::Display`] gives Redis's message.
 #[derive(Debug)]
@@ -57,44 +62,61 @@ impl fmt::Display for FileError {
     }
 }
 
-/// Parses all users. A line is empty or `user name rule …`. There are no comments, since `ACL SAVE` rewrites
-/// the whole file.
+/// Parses all users and roles. A line is empty, `user name rule …` or `role name rule …`. There are no
+/// comments, since `ACL SAVE` rewrites the whole file.
 pub(crate) fn read_users(file: &str, text: &[u8], all_channels: bool) -> Result<Users, FileError> {
-    let mut users = Users::new();
-    let mut lines = Vec::new();
-    for (index, line) in text.split(|byte| *byte == b'\n').enumerate() {
-        // Redis treats a line as a C string that ends at NUL.
-        let line = trim(line.split(|byte| *byte == 0).next().unwrap_or_default(), b" \t\r");
-        if line.is_empty() {
-            continue;
-        }
-        let number = index + 1;
-        match read_user(line, all_channels) {
-            Ok((name, _)) if users.iter().any(|(known, _)| known == name) => {
-                lines.push((number, LineError::User(UserError::Duplicate(name.to_vec()))));
-            }
-            Ok((name, user)) => users.push((name.to_vec(), user)),
-            Err(error) => lines.push((number, error)),
+    // Redis treats a line as a C string that ends at NUL.
+    let lines = text.split(|byte| *byte == b'\n');
+    let lines = lines.map(|line| trim(line.split(|byte| *byte == 0).next().unwrap_or_default(), b" \t\r"));
+    let numbered = (1..).zip(lines).filter(|(_, line)| !line.is_empty());
+    let (role_lines, other_lines): (Vec<_>, Vec<_>) =
+        numbered.partition(|(_, line)| line.starts_with(b"role "));
+
+    // Roles come first, because a user may name a role that a later line defines.
+    let mut users = Users::default();
+    let mut errors = Vec::new();
+    for (number, line) in role_lines.into_iter().chain(other_lines) {
+        if let Err(error) = users.add_line(line, all_channels) {
+            errors.push((number, error));
         }
     }
-    if lines.is_empty() { Ok(users) } else { Err(FileError { file: file.to_owned(), lines }) }
+    if errors.is_empty() { Ok(users) } else { Err(FileError { file: file.to_owned(), lines: errors }) }
 }
 
-fn read_user(line: &[u8], all_channels: bool) -> Result<(&[u8], User), LineError> {
-    let mut words = line.split(|byte| *byte == b' ');
-    let (Some(b"user"), Some(name)) = (words.next(), words.next()) else {
-        return Err(LineError::NoKeyword);
-    };
-    if !is_word(name) {
-        return Err(LineError::InvalidName(name.to_vec()));
+impl Users {
+    fn add_line(&mut self, line: &[u8], all_channels: bool) -> Result<(), LineError> {
+        let mut words = line.split(|byte| *byte == b' ');
+        let (Some(keyword @ (b"user" | b"role")), Some(name)) = (words.next(), words.next()) else {
+            return Err(LineError::NoKeyword);
+        };
+        if !is_word(name) {
+            return Err(LineError::InvalidName(name.to_vec()));
+        }
+
+        if keyword == b"role" {
+            let role = Role::from_line(words, all_channels).map_err(LineError::User)?;
+            if self.roles.insert(name.to_vec(), role).is_some() {
+                return Err(LineError::User(UserError::DuplicateRole(name.to_vec())));
+            }
+        } else {
+            let user = read_user(words, all_channels)?;
+            user.check_roles(&self.roles).map_err(LineError::User)?;
+            if self.users.insert(name.to_vec(), user).is_some() {
+                return Err(LineError::User(UserError::Duplicate(name.to_vec())));
+            }
+        }
+        Ok(())
     }
+}
+
+fn read_user<'a>(words: impl Iterator<Item = &'a [u8]>, all_channels: bool) -> Result<User, LineError> {
     let mut user = User::new(all_channels);
     for rule in rules_of(words).map_err(LineError::User)? {
         let rule = trim(&rule, b"\t\r");
         user.apply(rule, all_channels)
             .map_err(|error| LineError::User(UserError::Rule(rule.to_vec(), error)))?;
     }
-    Ok((name, user))
+    Ok(user)
 }
 
 fn trim<'a>(mut text: &'a [u8], blanks: &[u8]) -> &'a [u8] {
@@ -115,8 +137,8 @@ impl Acl {
     /// Replaces all users. If `default` is not among them, it gets the password of `requirepass`.
     pub(crate) fn replace_all(&mut self, users: Users, requirepass: Option<&str>) {
         let acl_log = std::mem::take(&mut self.acl_log);
-        *self = Acl { acl_log, ..Acl::with_default(User::default_with(requirepass)) };
-        for (name, user) in users {
+        *self = Acl { acl_log, roles: users.roles, ..Acl::with_default(User::default_with(requirepass)) };
+        for (name, user) in users.users {
             self.put(&name, user);
         }
     }
@@ -125,10 +147,11 @@ impl Acl {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::acl::Wording;
 
     fn lines_of(text: &[u8]) -> Result<Vec<Vec<u8>>, String> {
         let users = read_users("users.acl", text, false).map_err(|error| error.to_string())?;
-        Ok(users.iter().map(|(name, user)| user.line(name)).collect())
+        Ok(users.users.iter().map(|(name, user)| user.line(name, Wording::AsGiven)).collect())
     }
 
     /// The expected results come from `redis-server` 7.0.
@@ -146,9 +169,9 @@ mod tests {
         }
         // Names, patterns and passwords are bytes, and only a space ends a word.
         let all = read_users("", b"user b\xf6b on >p\xe4ss >a\xc2\xa0b >c\rd ~\xe4*", false).unwrap();
-        let (name, user) = &all[0];
+        let (name, user) = all.users.first_key_value().unwrap();
         assert!([&b"p\xe4ss"[..], b"a\xc2\xa0b", b"c\rd"].iter().all(|password| user.accepts(password)));
-        let line = user.line(name);
+        let line = user.line(name, Wording::AsGiven);
         assert!(line.starts_with(b"user b\xf6b on #") && line.ends_with(b" ~\xe4* resetchannels -@all"));
         assert_eq!(lines_of(&line), Ok(vec![line]), "what is written is read again");
     }

@@ -7,6 +7,7 @@ use core_types::Millis;
 /// The kind of thing to which access was denied.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Reason {
+    Database,
     Command,
     Key,
     Channel,
@@ -16,6 +17,7 @@ pub(crate) enum Reason {
 impl Reason {
     pub(crate) fn word(self) -> &'static str {
         match self {
+            Reason::Database => "database",
             Reason::Command => "command",
             Reason::Key => "key",
             Reason::Channel => "channel",

@@ -15,11 +15,20 @@
 //!   the file.
 //! - `CONFIG REWRITE` writes the user of an included file only if it has changed, and as `off` if it was
 //!   deleted. That line overrides the included one. Redis writes a duplicate, and then does not start.
+//! - Rules may also name the commands and categories of Redis 8.12, Valkey 9.2 and modules, without effect.
+//!   Any other unknown name is an error, so that a misspelt `-flushall` does not leave that command allowed.
+//! - `ACL SAVE` and `CONFIG REWRITE` write the rules for commands as they were given, as Redis does since
+//!   7.2. `ACL LIST` summarises them by categories, as Redis 7.0 does.
+//! - Valkey's roles and its rules for databases (`db=0,1`) are enforced. Only a file can define a role. A
+//!   user with a list of databases cannot run `FLUSHALL`, and must select an allowed database before `MULTI`.
 
 mod command_index;
+mod databases;
 mod describe;
 mod file;
 mod log;
+mod newer_names;
+mod role;
 mod selector;
 mod user;
 
@@ -27,11 +36,15 @@ use std::collections::BTreeMap;
 
 use core_types::Args;
 
+use crate::config::{Config, RulesByName};
 use crate::table::Call;
 
 pub(crate) use command_index::is_command;
+pub(crate) use describe::Wording;
 pub(crate) use file::{Users, read_users};
 pub(crate) use log::{AclLog, Context, Denial, Reason};
+pub(crate) use newer_names::is_newer_command;
+pub(crate) use role::Role;
 pub(crate) use selector::{Denied, Selector};
 pub(crate) use user::{User, UserError, is_word, rules_of};
 
@@ -46,6 +59,7 @@ pub(crate) struct Acl {
     users: Vec<Option<User>>,
     /// The user IDs by name, in the order in which users are listed.
     names: BTreeMap<Vec<u8>, UserId>,
+    pub(crate) roles: BTreeMap<Vec<u8>, Role>,
     pub(crate) acl_log: AclLog,
 }
 
@@ -53,27 +67,39 @@ pub(crate) struct Acl {
 pub(crate) const DEFAULT: &[u8] = b"default";
 
 impl Acl {
-    /// Creates `default` with the password of `requirepass`, then the users of the `user …` lines or of the
-    /// ACL file.
-    pub(crate) fn new(
-        requirepass: Option<&str>,
-        lines: &[Vec<Vec<u8>>],
-        file: Option<&[u8]>,
-        all_channels: bool,
-    ) -> Acl {
-        let mut acl = Acl::with_default(User::default_with(requirepass));
-        // The lines were validated when the configuration was read.
-        for line in lines {
-            let _ = User::from_line(line, all_channels).map(|user| acl.put(&line[0], user));
+    /// Creates the users and roles of the configuration's lines, or of its ACL file.
+    pub(crate) fn new(config: &Config) -> Acl {
+        let requirepass = config.requirepass.as_deref();
+        let all_channels = config.acl_opens_channels;
+        let mut acl = Acl::with_users(requirepass, &config.users, all_channels);
+        for (name, rules) in &config.roles {
+            if let Ok(role) = Role::from_line(rules.iter().map(Vec::as_slice), all_channels) {
+                acl.roles.insert(name.clone(), role);
+            }
         }
-        if let Some(Ok(users)) = file.map(|text| read_users("", text, all_channels)) {
+        if let Some(Ok(users)) = config.acl_file.as_ref().map(|text| read_users("", text, all_channels)) {
             acl.replace_all(users, requirepass);
         }
         acl
     }
 
+    /// Creates `default` with the password of `requirepass`, then the users of the `user …` lines.
+    pub(crate) fn with_users(requirepass: Option<&str>, lines: &RulesByName, all_channels: bool) -> Acl {
+        let mut acl = Acl::with_default(User::default_with(requirepass));
+        // The lines were validated when the configuration was read.
+        for (name, rules) in lines {
+            let _ = User::from_line(name, rules, all_channels).map(|user| acl.put(name, user));
+        }
+        acl
+    }
+
     fn with_default(user: User) -> Acl {
-        let mut acl = Acl { users: Vec::new(), names: BTreeMap::new(), acl_log: AclLog::default() };
+        let mut acl = Acl {
+            users: Vec::new(),
+            names: BTreeMap::new(),
+            roles: BTreeMap::new(),
+            acl_log: AclLog::default(),
+        };
         acl.put(DEFAULT, user);
         acl
     }
@@ -146,14 +172,38 @@ impl Acl {
         }
     }
 
-    /// Checks whether the user may run this command. The common case, an unrestricted user, must stay cheap.
+    /// Checks whether the user may run this command in the database `db`. The common case, an unrestricted
+    /// user, must stay cheap.
     #[inline]
-    pub(crate) fn check(&self, id: UserId, call: Call, args: Args<'_>) -> Result<(), Denied> {
+    pub(crate) fn check(&self, id: UserId, call: Call, args: Args<'_>, db: usize) -> Result<(), Denied> {
         match self.user(id) {
             Some(user) if user.may_do_all() => Ok(()),
-            Some(user) => user.check(call, args),
+            Some(user) => self.check_selectors(user, call, args, db),
             None => Err(Denied::Command),
         }
+    }
+
+    fn check_selectors(&self, user: &User, call: Call, args: Args<'_>, db: usize) -> Result<(), Denied> {
+        let mut denied = Denied::Database;
+        for selector in self.selectors_of(user) {
+            match selector.check(call, args, db) {
+                Ok(()) => return Ok(()),
+                Err(why) => denied = denied.max(why),
+            }
+        }
+        Err(denied)
+    }
+
+    /// The user's own selectors, followed by those of the user's roles. Any one of them can allow a command.
+    pub(crate) fn selectors_of<'a>(&'a self, user: &'a User) -> impl Iterator<Item = &'a Selector> {
+        let roles = user.roles.iter().filter_map(|name| self.roles.get(name));
+        user.selectors.iter().chain(roles.flat_map(|role| &role.selectors))
+    }
+
+    /// A line for each role and each user, for `ACL LIST` and the ACL file.
+    pub(crate) fn all_lines(&self, wording: Wording) -> Vec<Vec<u8>> {
+        let roles = self.roles.iter().map(|(name, role)| role.line(name, wording));
+        roles.chain(self.all().map(|(name, user)| user.line(name, wording))).collect()
     }
 
     /// The configuration lines for the users that differ from those in `implied`.
@@ -164,6 +214,7 @@ impl Acl {
         // No line can delete the user of an included file, so replace it by one that may do nothing.
         let nobody = User::new(false);
         let deleted = implied.all().filter(|(name, _)| self.find(name).is_none());
-        changed.chain(deleted.map(|(name, _)| (name, &nobody))).map(|(name, user)| user.line(name)).collect()
+        let users = changed.chain(deleted.map(|(name, _)| (name, &nobody)));
+        users.map(|(name, user)| user.line(name, Wording::AsGiven)).collect()
     }
 }

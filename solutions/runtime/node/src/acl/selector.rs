@@ -1,18 +1,22 @@
 //! A selector: a set of allowed commands, keys and channels. One selector must allow a call's command, keys
 //! and channels together.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use core_types::Args;
 use keyspace::{CommandSpec, Flags, KeyAccess};
 
 use super::command_index;
+use super::databases::Databases;
+use super::newer_names::{is_newer_category, is_newer_command};
 use crate::table::Call;
 
 /// Why a command is denied. If several selectors deny it, the greatest value is reported.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Denied {
+    /// A database that the command uses.
+    Database,
     /// The command itself.
     Command,
     /// The key at this argument index.
@@ -74,6 +78,9 @@ pub(crate) struct Selector {
     pub(super) future: bool,
     /// Commands that are allowed with certain first arguments only (`+select|0`).
     pub(super) words: BTreeMap<usize, Vec<Vec<u8>>>,
+    /// The rules for commands and categories since the last `+@all` or `-@all`, in order and in lower case.
+    pub(super) command_rules: Vec<Vec<u8>>,
+    pub(super) databases: Databases,
     pub(super) all_keys: bool,
     pub(super) keys: Vec<KeyPattern>,
     pub(super) all_channels: bool,
@@ -87,6 +94,8 @@ impl Selector {
             commands: vec![false; command_index::all().len()],
             future: false,
             words: BTreeMap::new(),
+            command_rules: Vec::new(),
+            databases: Databases::All,
             all_keys: false,
             keys: Vec::new(),
             all_channels,
@@ -95,7 +104,10 @@ impl Selector {
     }
 
     pub(super) fn allows_all(&self) -> bool {
-        self.all_keys && self.all_channels && self.commands.iter().all(|allowed| *allowed)
+        self.all_keys
+            && self.all_channels
+            && self.databases == Databases::All
+            && self.commands.iter().all(|allowed| *allowed)
     }
 
     pub(super) fn apply(&mut self, rule: &[u8]) -> Result<(), RuleError> {
@@ -106,8 +118,9 @@ impl Selector {
             b"resetchannels" => (self.all_channels, self.channels) = (false, Vec::new()),
             b"allcommands" | b"+@all" => self.allow_all_commands(true),
             b"nocommands" | b"-@all" => self.allow_all_commands(false),
-            // Valkey 9.1 writes `alldbs` for every user. Rules that restrict databases are still errors.
-            b"alldbs" => {}
+            b"alldbs" => self.databases = Databases::All,
+            b"resetdbs" => self.databases = Databases::Only(BTreeSet::new()),
+            [b'd', b'b', b'=', list @ ..] => self.databases = Databases::parse(list)?,
             _ => match rule {
                 [b'~', pattern @ ..] => self.add_keys(pattern, true, true)?,
                 [b'%', rest @ ..] => {
@@ -115,17 +128,35 @@ impl Selector {
                     self.add_keys(pattern, read, write)?;
                 }
                 [b'&', pattern @ ..] => self.add_channels(pattern)?,
-                [sign @ (b'+' | b'-'), b'@', category @ ..] => {
-                    let category = command_index::category(category).ok_or(RuleError::Unknown)?;
-                    self.allow_category(category, *sign == b'+');
-                }
-                [b'+', command @ ..] => self.allow_command(command)?,
-                [b'-', command @ ..] => {
-                    self.allow(command_index::find(command).ok_or(RuleError::Unknown)?, false);
-                }
+                [b'+' | b'-', ..] => self.apply_command_rule(rule)?,
                 _ => return Err(RuleError::Syntax),
             },
         }
+        Ok(())
+    }
+
+    /// Applies and records a rule such as `+get`, `-client|kill` or `+@read`.
+    fn apply_command_rule(&mut self, rule: &[u8]) -> Result<(), RuleError> {
+        let allowed = rule[0] == b'+';
+        let name = &rule[1..];
+        let applied = match name {
+            [b'@', category @ ..] => {
+                let category = command_index::category(category).ok_or(RuleError::Unknown);
+                category.map(|category| self.allow_category(category, allowed))
+            }
+            command if allowed => self.allow_command(command),
+            command => {
+                command_index::find(command).ok_or(RuleError::Unknown).map(|index| self.allow(index, false))
+            }
+        };
+        match applied {
+            Err(RuleError::Unknown) if is_newer_name(name) => {}
+            other => other?,
+        }
+
+        // The new rule overrides every effect of an earlier one for the same name.
+        self.command_rules.retain(|earlier| !earlier[1..].eq_ignore_ascii_case(name));
+        self.command_rules.push(rule.to_ascii_lowercase());
         Ok(())
     }
 
@@ -133,13 +164,12 @@ impl Selector {
         self.commands.fill(allowed);
         self.future = allowed;
         self.words.clear();
+        self.command_rules.clear();
     }
 
     pub(super) fn allow_category(&mut self, category: usize, allowed: bool) {
-        for (index, entry) in command_index::all().iter().enumerate() {
-            if entry.is_in(category) {
-                self.allow(index, allowed);
-            }
+        for index in command_index::members(category) {
+            self.allow(*index, allowed);
         }
     }
 
@@ -162,7 +192,7 @@ impl Selector {
         if name.contains(&b'|') {
             return Err(RuleError::WordOfSubcommand);
         }
-        if word.is_empty() {
+        if word.is_empty() || !super::user::is_word(word) {
             return Err(RuleError::Syntax);
         }
         if command_index::subcommands(index).next().is_some() {
@@ -199,9 +229,12 @@ impl Selector {
         Ok(())
     }
 
-    /// Checks whether this selector allows the command.
-    pub(super) fn check(&self, call: Call, args: Args<'_>) -> Result<(), Denied> {
+    /// Checks whether this selector allows the command, for a client that has selected the database `db`.
+    pub(super) fn check(&self, call: Call, args: Args<'_>, db: usize) -> Result<(), Denied> {
         let spec = call.spec;
+        if !self.databases.allow(spec, args, db) {
+            return Err(Denied::Database);
+        }
         if !self.commands[call.index] && !spec.flags.contains(Flags::NO_AUTH) {
             let word = args.get(1).unwrap_or_default();
             let words = self.words.get(&call.index);
@@ -238,12 +271,20 @@ impl Selector {
     }
 
     /// Checks a channel. A pattern subscription must match a rule literally.
-    pub(super) fn allows_channel(&self, channel: &[u8], is_pattern: bool) -> bool {
+    pub(crate) fn allows_channel(&self, channel: &[u8], is_pattern: bool) -> bool {
         let fits = |known: &Vec<u8>| match is_pattern {
             true => known == channel,
             false => keyspace::matches(known, channel),
         };
         self.all_channels || self.channels.iter().any(fits)
+    }
+}
+
+/// Does a rule, without its sign, name a command or category of a newer server?
+pub(super) fn is_newer_name(name: &[u8]) -> bool {
+    match name {
+        [b'@', category @ ..] => is_newer_category(category),
+        command => is_newer_command(command),
     }
 }
 

@@ -1,12 +1,11 @@
 //! One user: its credentials and permissions.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
-use core_types::Args;
 use sha2::{Digest, Sha256};
 
-use super::selector::{Denied, RuleError, Selector};
-use crate::table::Call;
+use super::selector::{RuleError, Selector};
 
 /// An invalid declaration of a user. [`fmt::Display`] gives Redis's message for a configuration file.
 #[derive(Debug, PartialEq, Eq)]
@@ -16,6 +15,9 @@ pub(crate) enum UserError {
     Rule(Vec<u8>, RuleError),
     /// The user of this name is declared twice.
     Duplicate(Vec<u8>),
+    DuplicateRole(Vec<u8>),
+    /// A `role=` rule names this role, and no line defines it.
+    UndefinedRole(Vec<u8>),
 }
 
 impl fmt::Display for UserError {
@@ -32,6 +34,8 @@ impl fmt::Display for UserError {
                  config files",
                 text(name)
             ),
+            UserError::DuplicateRole(name) => write!(f, "The role '{}' is defined twice", text(name)),
+            UserError::UndefinedRole(name) => write!(f, "The role '{}' is not defined", text(name)),
         }
     }
 }
@@ -49,6 +53,8 @@ pub(crate) struct User {
     pub(crate) passwords: Vec<String>,
     /// The root selector, followed by those given in parentheses. Any one of them can allow a command.
     pub(crate) selectors: Vec<Selector>,
+    /// The names of the user's roles, whose selectors can allow a command too.
+    pub(crate) roles: Vec<Vec<u8>>,
     /// Some selector allows everything.
     unrestricted: bool,
 }
@@ -63,6 +69,7 @@ impl User {
             sanitize: false,
             passwords: Vec::new(),
             selectors: vec![Selector::new(all_channels)],
+            roles: Vec::new(),
             unrestricted: false,
         }
     }
@@ -83,11 +90,11 @@ impl User {
         self.passwords = password.map(|password| hash(password.as_bytes())).into_iter().collect();
     }
 
-    /// Parses a line `user name rule …`. `line` starts with the name.
-    pub(crate) fn from_line(line: &[Vec<u8>], all_channels: bool) -> Result<User, UserError> {
+    /// Parses a line `user name rule …`.
+    pub(crate) fn from_line(name: &[u8], words: &[Vec<u8>], all_channels: bool) -> Result<User, UserError> {
         // In Redis, `default` already exists and is reset here, and a reset sets `sanitize-payload`.
-        let mut user = User { sanitize: line[0] == super::DEFAULT, ..User::new(all_channels) };
-        let rules = rules_of(line[1..].iter().map(Vec::as_slice))?;
+        let mut user = User { sanitize: name == super::DEFAULT, ..User::new(all_channels) };
+        let rules = rules_of(words.iter().map(Vec::as_slice))?;
         for rule in rules {
             user.apply(&rule, all_channels).map_err(|error| UserError::Rule(rule, error))?;
         }
@@ -104,25 +111,37 @@ impl User {
             b"sanitize-payload" => (self.skip_sanitize, self.sanitize) = (false, true),
             b"nopass" => (self.no_password, self.passwords) = (true, Vec::new()),
             b"resetpass" => (self.no_password, self.passwords) = (false, Vec::new()),
-            b"clearselectors" => self.selectors.truncate(1),
+            b"resetroles" => self.roles.clear(),
+            lower if lower.starts_with(b"role=") => self.set_roles(&rule[b"role=".len()..])?,
             b"reset" => *self = User { sanitize: true, ..User::new(all_channels) },
             _ => match rule {
                 [b'>', password @ ..] => self.add_password(hash(password)),
                 [b'#', digits @ ..] => self.add_password(check_hash(digits)?),
                 [b'<', password @ ..] => self.remove_password(&hash(password))?,
                 [b'!', digits @ ..] => self.remove_password(&check_hash(digits)?)?,
-                [b'(', rules @ .., b')'] => {
-                    let mut selector = Selector::new(all_channels);
-                    for rule in rules.split(u8::is_ascii_whitespace).filter(|rule| !rule.is_empty()) {
-                        selector.apply(rule)?;
-                    }
-                    self.selectors.push(selector);
-                }
-                rule => self.selectors[0].apply(rule)?,
+                rule => apply_to_selectors(&mut self.selectors, rule, all_channels)?,
             },
         }
         self.unrestricted = self.selectors.iter().any(Selector::allows_all);
         Ok(())
+    }
+
+    /// Replaces the user's roles by those in a comma-separated list.
+    fn set_roles(&mut self, list: &[u8]) -> Result<(), RuleError> {
+        let names: Vec<Vec<u8>> = list.split(|byte| *byte == b',').map(<[u8]>::to_vec).collect();
+        if !is_word(list) || names.iter().any(Vec::is_empty) {
+            return Err(RuleError::Syntax);
+        }
+        self.roles = names;
+        Ok(())
+    }
+
+    /// Checks that each of the user's roles is a key of `defined`.
+    pub(crate) fn check_roles<T>(&self, defined: &BTreeMap<Vec<u8>, T>) -> Result<(), UserError> {
+        match self.roles.iter().find(|name| !defined.contains_key(*name)) {
+            Some(name) => Err(UserError::UndefinedRole(name.clone())),
+            None => Ok(()),
+        }
     }
 
     fn add_password(&mut self, hash: String) {
@@ -147,22 +166,26 @@ impl User {
     pub(crate) fn may_do_all(&self) -> bool {
         self.unrestricted
     }
+}
 
-    pub(crate) fn check(&self, call: Call, args: Args<'_>) -> Result<(), Denied> {
-        let mut denied = Denied::Command;
-        for selector in &self.selectors {
-            match selector.check(call, args) {
-                Ok(()) => return Ok(()),
-                Err(why) => denied = denied.max(why),
+/// Applies a rule about permissions to the selectors of a user or a role. The first is the root selector.
+pub(super) fn apply_to_selectors(
+    selectors: &mut Vec<Selector>,
+    rule: &[u8],
+    all_channels: bool,
+) -> Result<(), RuleError> {
+    match rule {
+        [b'(', rules @ .., b')'] => {
+            let mut selector = Selector::new(all_channels);
+            for rule in rules.split(u8::is_ascii_whitespace).filter(|rule| !rule.is_empty()) {
+                selector.apply(rule)?;
             }
+            selectors.push(selector);
         }
-        Err(denied)
+        rule if rule.eq_ignore_ascii_case(b"clearselectors") => selectors.truncate(1),
+        rule => selectors[0].apply(rule)?,
     }
-
-    /// May the user subscribe to this channel or pattern?
-    pub(crate) fn may_subscribe(&self, channel: &[u8], is_pattern: bool) -> bool {
-        self.selectors.iter().any(|selector| selector.allows_channel(channel, is_pattern))
-    }
+    Ok(())
 }
 
 /// Groups words into rules. A selector in parentheses may span several words.

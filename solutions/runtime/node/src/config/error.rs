@@ -84,8 +84,16 @@ pub(crate) enum ValueError {
     },
     NotOneOf(Vec<&'static str>),
     User(UserError),
+    /// Only a newer server supports this setting. Holds the directive and its value.
+    Newer(String),
     /// The value breaks a rule that is specific to this directive. Holds the message.
     Rule(&'static str),
+}
+
+impl ValueError {
+    pub(super) fn newer(directive: &str, value: &str) -> ValueError {
+        ValueError::Newer(format!("{directive} {value}"))
+    }
 }
 
 impl From<&'static str> for ValueError {
@@ -108,6 +116,9 @@ impl fmt::Display for ValueError {
                 write!(f, "argument(s) must be one of the following: {}", words.join(", "))
             }
             ValueError::User(error) => write!(f, "{error}"),
+            ValueError::Newer(setting) => {
+                write!(f, "'{setting}' is a setting of a newer server, which {NAME} does not support")
+            }
             ValueError::Rule(message) => f.write_str(message),
         }
     }

@@ -5,7 +5,8 @@ use core_types::show_bytes;
 use solution_0::split_inline;
 
 use super::error::ValueError;
-use super::{Config, LoadError, Mode, WrongLine, table};
+use super::newer_versions::{BUS_PROTECTION, SENTINEL_TLS_OPTION};
+use super::{Config, LoadError, Mode, WrongLine, table, values};
 
 /// An input that the driver must read, because this crate does no I/O.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -146,9 +147,11 @@ struct Loader<'r> {
     wrong: Vec<WrongLine>,
     /// How many `include` lines were followed.
     includes: usize,
-    /// Lines that can only be validated at the end: the `sentinel` lines, and the last `replicaof`.
+    /// Lines that can only be validated at the end: the `sentinel` lines, and the last line of two directives
+    /// that a cluster node restricts.
     sentinel: Vec<WrongLine>,
     replicaof: Option<WrongLine>,
+    bus_protection: Option<WrongLine>,
 }
 
 impl<'r> Loader<'r> {
@@ -162,6 +165,7 @@ impl<'r> Loader<'r> {
             includes: 0,
             sentinel: Vec::new(),
             replicaof: None,
+            bus_protection: None,
         }
     }
 
@@ -171,9 +175,15 @@ impl<'r> Loader<'r> {
         let changed =
             |directive: &&table::Directive| directive.show(&self.unused) != directive.show(&defaults);
         self.config.unused = table::all().filter(changed).map(|directive| directive.name).collect();
+        self.config.included.sort_unstable();
+        self.config.included.dedup();
         self.check_all();
         self.take_users()?;
-        if self.wrong.is_empty() { Ok((self.config, self.given)) } else { Err(LoadError::Lines(self.wrong)) }
+        if !self.wrong.is_empty() {
+            return Err(LoadError::Lines(self.wrong));
+        }
+        self.config.check_users().map_err(|error| LoadError::Users(error.to_string()))?;
+        Ok((self.config, self.given))
     }
 
     fn take_text(&mut self, text: &[u8], file: &str, depth: usize) -> Result<(), LoadError> {
@@ -221,12 +231,16 @@ impl<'r> Loader<'r> {
             return Ok(Err("Unbalanced quotes in configuration line".into()));
         };
         let words = words.as_args();
-        if words.is(0, "user") && words.len() > 1 {
+        let is_role = words.is(0, "role");
+        if (is_role || words.is(0, "user")) && words.len() > 1 {
             // User names, patterns and passwords need not be UTF-8, as in `ACL SETUSER`.
-            return Ok(self
-                .config
-                .add_user(words.iter().skip(1).map(<[u8]>::to_vec).collect(), depth > 0)
-                .map_err(ValueError::User));
+            let rules = words.iter().skip(2).map(<[u8]>::to_vec).collect();
+            let added = if is_role {
+                self.config.add_role(&words[1], rules)
+            } else {
+                self.config.add_user(&words[1], rules, depth > 0)
+            };
+            return Ok(added.map_err(ValueError::User));
         }
         let words: Result<Vec<&str>, _> = words.iter().map(std::str::from_utf8).collect();
         let Ok(words) = words else { return Ok(Err("argument must be UTF-8 text".into())) };
@@ -252,6 +266,12 @@ impl<'r> Loader<'r> {
             }
             // This is the line of a plain `--sentinel`, which has already selected the mode.
             ("sentinel", []) => Ok(Ok(())),
+            ("sentinel", [option, value])
+                if self.config.mode() == Mode::Sentinel
+                    && option.eq_ignore_ascii_case(SENTINEL_TLS_OPTION) =>
+            {
+                Ok(values::yes_or_no(value).map(drop))
+            }
             ("sentinel", values) => {
                 let Some(lines) = &mut self.config.sentinel else {
                     return Ok(Err("sentinel directive while not in sentinel mode".into()));
@@ -261,8 +281,10 @@ impl<'r> Loader<'r> {
                 Ok(Ok(()))
             }
             _ => {
-                if ["replicaof", "slaveof"].contains(&&*name) {
-                    self.replicaof = Some(location.clone());
+                match &*name {
+                    "replicaof" | "slaveof" => self.replicaof = Some(location.clone()),
+                    BUS_PROTECTION => self.bus_protection = Some(location.clone()),
+                    _ => {}
                 }
                 Ok(self.take_directive(&name, values))
             }
@@ -286,13 +308,8 @@ impl<'r> Loader<'r> {
         match directive.name {
             // Unlike `CONFIG SET`, each `save` line adds save points. Without values it does nothing.
             "save" if values.is_empty() => {}
-            "save" => {
-                let so_far = config.save.clone();
-                directive.set(config, values)?;
-                if !config.save.is_empty() {
-                    config.save.splice(0..0, so_far);
-                }
-            }
+            "save" if values == [""] => config.save.clear(),
+            "save" => config.save.extend(values::save_points(values)?),
             // Redis changes directory immediately, so later paths are relative to the new `dir`.
             "dir" => {
                 let so_far = config.dir.clone();
@@ -320,17 +337,24 @@ impl<'r> Loader<'r> {
             self.wrong
                 .push(WrongLine { why: "replicaof directive not allowed in cluster mode".into(), ..line });
         }
+        // The operator asks for an authenticated cluster bus, which needs TLS.
+        if self.config.cluster_enabled
+            && self.config.ignored.get(BUS_PROTECTION).is_some_and(|value| value == "yes")
+            && let Some(line) = self.bus_protection.take()
+        {
+            self.wrong.push(WrongLine { why: ValueError::newer(BUS_PROTECTION, "yes").to_string(), ..line });
+        }
     }
 }
 
 impl Loader<'_> {
     /// Reads the ACL file, if there is one.
     fn take_users(&mut self) -> Result<(), LoadError> {
-        let Config { aclfile, dir, users, acl_file, acl_opens_channels, .. } = &mut self.config;
+        let Config { aclfile, dir, users, roles, acl_file, acl_opens_channels, .. } = &mut self.config;
         if aclfile.is_empty() {
             return Ok(());
         }
-        if !users.is_empty() {
+        if !users.is_empty() || !roles.is_empty() {
             let why =
                 "define users either in the file of users or in the configuration file, but not in both";
             return Err(LoadError::Users(why.into()));

@@ -1,9 +1,10 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
+use core_types::Args;
 use solution_0::split_inline;
 
 use super::Config;
-use super::newer_versions::NEWER;
+use super::newer_versions::{NEWER, SENTINEL_TLS_OPTION};
 use super::table::{Directive, all, find};
 use crate::quoting::quoted;
 
@@ -37,6 +38,11 @@ impl Config {
             generated |= line == GENERATED.as_bytes();
             let words = split_inline(line).ok().filter(|_| !line.starts_with(b"#"));
             let name = words.as_ref().map(|words| String::from_utf8_lossy(words.as_args().name()));
+            if let Some(words) = words.as_ref().filter(|words| is_generated(words.as_args())) {
+                let index = unplaced.get_mut(&kind_of(words.as_args().iter())).and_then(VecDeque::pop_front);
+                lines.push(index.map_or_else(Vec::new, |index| more[index].clone()));
+                continue;
+            }
             match name.as_deref().and_then(find).filter(|directive| mode.has(directive)) {
                 Some(directive) if done.contains(&directive.name) => lines.push(Vec::new()),
                 Some(directive) => {
@@ -44,14 +50,6 @@ impl Config {
                     lines.extend(
                         self.lines_of(directive, &defaults, true).into_iter().map(String::into_bytes),
                     );
-                }
-                None if ["sentinel", "user"]
-                    .iter()
-                    .any(|word| name.as_deref().is_some_and(|name| name.eq_ignore_ascii_case(word))) =>
-                {
-                    let kind = words.as_ref().map(|words| kind_of(words.as_args().iter()));
-                    let index = kind.and_then(|kind| unplaced.get_mut(&kind)?.pop_front());
-                    lines.push(index.map_or_else(Vec::new, |index| more[index].clone()));
                 }
                 None => {
                     if name.is_some_and(|name| name.eq_ignore_ascii_case("include")) {
@@ -78,7 +76,9 @@ impl Config {
         lines.extend(added);
         // Collapse the runs of blank lines that removed directives leave.
         lines.dedup_by(|next, line| next.is_empty() && line.is_empty());
-        lines.into_iter().flat_map(|line| line.into_iter().chain(*b"\n")).collect()
+        // An empty last element gives the last line its newline.
+        lines.push(Vec::new());
+        lines.join(&b'\n')
     }
 
     /// The lines for one directive. Empty if it can be omitted.
@@ -116,6 +116,11 @@ impl Config {
             }
         }
     }
+}
+
+/// Is this a `user` or `sentinel` line that the node writes anew from its state?
+fn is_generated(line: Args<'_>) -> bool {
+    line.is(0, "user") || (line.is(0, "sentinel") && !line.is(1, SENTINEL_TLS_OPTION))
 }
 
 /// The first two words of a line, in lower case: `sentinel monitor`, or `user alice`.

@@ -103,7 +103,7 @@ impl Config {
             directive.set_value(&mut next, value).map_err(|why| failed(name, why))?;
         }
         let mut notes = Vec::new();
-        if next.ignored != self.ignored {
+        if next.ignored != self.ignored || next.newer_values != self.newer_values {
             let old_notes = self.notes();
             notes.extend(next.notes().into_iter().filter(|note| !old_notes.contains(note)));
         }

@@ -5,6 +5,7 @@ use super::endpoints::announced_name;
 use super::error::ValueError;
 use super::ignored::{IGNORED, ValueKind};
 use super::limits;
+use super::newer_values;
 use super::newer_versions::{self, NEWER};
 use super::process;
 use super::structured_values::{
@@ -39,6 +40,8 @@ pub(super) enum Kind {
     Number { get: fn(&Config) -> i64, set: fn(&mut Config, i64), min: i64, max: i64, memory: bool },
     /// Validated, stored and shown, but without effect, because the feature does not exist here.
     Ignored { name: &'static str, shape: ValueKind, default: &'static str },
+    /// A directive of a newer server that is accepted only with this value, its default.
+    OnlyDefault(&'static str),
     /// Takes several words, or one argument that holds them.
     Words { get: fn(&Config) -> String, set: fn(&mut Config, &[&str]) -> Result<(), ValueError> },
 }
@@ -74,7 +77,11 @@ impl Directive {
 
     /// The value as `CONFIG GET` prints it.
     pub(super) fn show(&self, config: &Config) -> String {
+        if let Some(value) = config.newer_values.get(self.name) {
+            return value.clone();
+        }
         match self.kind {
+            Kind::OnlyDefault(default) => default.to_owned(),
             Kind::Word { get, .. } | Kind::Words { get, .. } => get(config),
             Kind::Number { get, .. } => get(config).to_string(),
             Kind::Ignored { name, default, .. } => {
@@ -98,7 +105,21 @@ impl Directive {
 
     /// Sets the directive from the words after its name. An error leaves `config` unchanged.
     pub(super) fn set(&self, config: &mut Config, words: &[&str]) -> Result<(), ValueError> {
+        if let Some(older) = newer_values::replacement(self.name, words)? {
+            self.parse(config, &[&older])?;
+            config.newer_values.insert(self.name, words.join(" "));
+        } else {
+            self.parse(config, words)?;
+            config.newer_values.remove(self.name);
+        }
+        Ok(())
+    }
+
+    /// Parses and stores a value, as the directive's [`Kind`] describes.
+    fn parse(&self, config: &mut Config, words: &[&str]) -> Result<(), ValueError> {
         match (&self.kind, words) {
+            (Kind::OnlyDefault(default), [word]) if word.eq_ignore_ascii_case(default) => {}
+            (Kind::OnlyDefault(_), [word]) => return Err(ValueError::newer(self.name, word)),
             (Kind::Words { set, .. }, _) => set(config, words)?,
             (Kind::Ignored { name, shape, .. }, _) => drop(config.ignored.insert(name, shape.read(words)?)),
             (Kind::Word { set, .. }, [word]) => set(config, word)?,

@@ -3,7 +3,7 @@
 use core_types::{Args, Reply};
 use keyspace::ErrorReply;
 
-use crate::acl::{DEFAULT, Users, read_users};
+use crate::acl::{DEFAULT, Users, Wording, read_users};
 use crate::effect::{ConnId, FileEffect, FileEvent, FileId};
 use crate::host::Node;
 use crate::host::conn::Conn;
@@ -28,11 +28,8 @@ impl Node {
         if loads {
             self.file(FileEffect::Read { file, name });
         } else {
-            let mut text = Vec::new();
-            for (name, user) in self.acl.all() {
-                text.extend(user.line(name));
-                text.push(b'\n');
-            }
+            let mut text = self.acl.all_lines(Wording::AsGiven).join(&b'\n');
+            text.push(b'\n');
             self.replace_file(file, &name, text.into());
         }
         self.block_node(conn);

@@ -15,9 +15,10 @@ impl Node {
         if !conn.authenticated && !call.spec.flags.contains(Flags::NO_AUTH) && !self.acl.is_open() {
             return Err("NOAUTH Authentication required.".into());
         }
-        self.acl.check(conn.user, call, args).map_err(|denied| {
+        self.acl.check(conn.user, call, args, conn.db).map_err(|denied| {
             self.note_denied(conn, call, args, denied, context_of(conn));
             match denied {
+                Denied::Database => "NOPERM this user has no permissions to access this database".into(),
                 Denied::Command => {
                     format!("NOPERM this user has no permissions to run the '{}' command", call.spec.name)
                         .into()
@@ -43,9 +44,10 @@ impl Node {
         call: Call,
         args: Args<'_>,
     ) -> Result<(), ErrorReply> {
-        self.acl.check(conn.user, call, args).map_err(|denied| {
+        self.acl.check(conn.user, call, args, conn.db).map_err(|denied| {
             self.note_denied(conn, call, args, denied, Context::Transaction);
             let why = match denied {
+                Denied::Database => "no permission to access the database",
                 Denied::Command => "no permission to execute the command or subcommand",
                 Denied::Key(_) | Denied::Pattern(..) => "no permission to touch the specified keys",
                 Denied::Channel(_) => "no permission to access one of the channels used as arguments",
@@ -59,6 +61,7 @@ impl Node {
     #[cold]
     fn note_denied(&mut self, conn: &Conn, call: Call, args: Args<'_>, denied: Denied, context: Context) {
         let (reason, object) = match denied {
+            Denied::Database => (Reason::Database, call.spec.name.as_bytes()),
             Denied::Command => (Reason::Command, call.spec.name.as_bytes()),
             Denied::Key(index) | Denied::Pattern(_, index) => (Reason::Key, &args[index]),
             Denied::Channel(index) => (Reason::Channel, &args[index]),

@@ -178,12 +178,7 @@ impl Node {
             Box::new(sentinel::SentinelHost::new(&config, lines, id, rng.next_u64(), now))
         });
         let mut node = Node {
-            acl: Acl::new(
-                config.requirepass.as_deref(),
-                &config.users,
-                config.acl_file.as_deref(),
-                config.acl_opens_channels,
-            ),
+            acl: Acl::new(&config),
             timers: timers::Timers::new(now),
             process: process::Process::new(run_id, now),
             persistence: Persistence::new(now),

@@ -2,7 +2,7 @@
 
 use core_types::{Args, Millis, Reply};
 
-use crate::acl::{self, Acl, Denied, Selector, User, UserId, is_word, rules_of};
+use crate::acl::{self, Acl, Denied, Selector, User, UserId, Wording, is_word, rules_of};
 use crate::host::Node;
 use crate::host::conn::Conn;
 use crate::host::pubsub::Space;
@@ -36,10 +36,7 @@ pub(crate) fn acl(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
             conn.encoder().bulk(name);
         }
         b"users" => conn.encoder().list(&node.acl.all().map(|(name, _)| name).collect::<Vec<_>>()),
-        b"list" => {
-            let lines: Vec<Vec<u8>> = node.acl.all().map(|(name, user)| user.line(name)).collect();
-            conn.encoder().list(&lines);
-        }
+        b"list" => conn.encoder().list(&node.acl.all_lines(Wording::Summary)),
         b"cat" if args.len() > 3 => super::wrong_arguments(conn, &args[1], "ACL"),
         b"cat" => cat(conn, args),
         b"genpass" => make_password(node, conn, args),
@@ -71,11 +68,17 @@ fn set_user(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
             return conn.encoder().error(&text);
         }
     }
-    let id = node.acl.put(name, user.clone());
+    if let Err(why) = user.check_roles(&node.acl.roles) {
+        return conn.encoder().error(&format!("ERR {why}"));
+    }
+    let selectors: Vec<Selector> = node.acl.selectors_of(&user).cloned().collect();
+    let id = node.acl.put(name, user);
     conn.encoder().simple("OK");
     // Disconnect clients that subscribe to channels they may no longer access.
     let has_forbidden_channel = |other: &Conn| {
-        let may_subscribe = |space, name: &[u8]| user.may_subscribe(name, space == Space::Pattern);
+        let may_subscribe = |space, name: &[u8]| {
+            selectors.iter().any(|selector| selector.allows_channel(name, space == Space::Pattern))
+        };
         other.user == id && !other.subscriptions.iter().all(|(space, name)| may_subscribe(space, name))
     };
     end_connections(node, conn, has_forbidden_channel);
@@ -107,28 +110,43 @@ fn show_user(acl: &Acl, conn: &mut Conn, args: Args<'_>) {
     let Some(user) = acl.find(&args[2]).and_then(|id| acl.user(id)).cloned() else {
         return conn.encoder().null();
     };
+    let (own, more) = user.selectors.split_first().expect("every user has permissions of its own");
+    let has_roles = !user.roles.is_empty();
+    let own_fields = selector_fields(own);
     let mut reply = conn.encoder();
-    reply.map(6);
+    reply.map(3 + own_fields.len() + usize::from(has_roles));
     reply.bulk(b"flags");
     let flags = user.flags();
     reply.set(flags.len());
     flags.iter().for_each(|flag| reply.bulk(flag.as_bytes()));
     reply.bulk(b"passwords");
     reply.list(&user.passwords);
-    let (own, more) = user.selectors.split_first().expect("every user has permissions of its own");
-    show_selector(&mut reply, own);
+    own_fields.iter().for_each(|(name, value)| reply.field(name, value));
     reply.bulk(b"selectors");
     reply.array(more.len());
     for selector in more {
-        reply.map(3);
-        show_selector(&mut reply, selector);
+        let fields = selector_fields(selector);
+        reply.map(fields.len());
+        fields.iter().for_each(|(name, value)| reply.field(name, value));
+    }
+    if has_roles {
+        reply.bulk(b"roles");
+        reply.list(&user.roles);
     }
 }
 
-fn show_selector(reply: &mut dyn Reply, selector: &Selector) {
-    reply.field("commands", selector.commands_text());
-    reply.field("keys", selector.keys_text());
-    reply.field("channels", selector.channels_text());
+/// The fields that describe a selector. Redis has no field `databases`, so it appears only if they are
+/// restricted.
+fn selector_fields(selector: &Selector) -> Vec<(&'static str, Vec<u8>)> {
+    let mut fields = vec![
+        ("commands", selector.commands_text(Wording::Summary)),
+        ("keys", selector.keys_text()),
+        ("channels", selector.channels_text()),
+    ];
+    if let Some(databases) = selector.databases_text() {
+        fields.push(("databases", databases.into_bytes()));
+    }
+    fields
 }
 
 /// `ACL GENPASS [bits]`
@@ -196,8 +214,9 @@ fn dry_run(node: &Node, conn: &mut Conn, args: Args<'_>) {
         Err(why) if commands.find(called, is_sentinel).is_ok() => return conn.encoder().error(&why),
         Err(_) => return conn.encoder().error(&format!("ERR Command '{}' not found", text(3))),
     };
-    let why = match acl.check(id, call, called) {
+    let why = match acl.check(id, call, called, conn.db) {
         Ok(()) => return conn.encoder().simple("OK"),
+        Err(Denied::Database) => "access this database".to_owned(),
         Err(Denied::Command) => format!("run the '{}' command", call.spec.name),
         Err(Denied::Key(index)) => format!("access the '{}' key", text(3 + index)),
         Err(Denied::Channel(index)) => format!("access the '{}' channel", text(3 + index)),

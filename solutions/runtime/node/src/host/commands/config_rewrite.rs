@@ -59,7 +59,7 @@ pub(crate) fn rewrite(node: &mut Node, conn: &mut Conn, everything: bool) {
 fn implied_users(config: &Config) -> Acl {
     let password = config.requirepass_flag.as_deref().or(config.requirepass.as_deref());
     let password = password.filter(|password| !password.is_empty());
-    Acl::new(password, &config.included_users, None, config.acl_opens_channels)
+    Acl::with_users(password, &config.included_users, config.acl_opens_channels)
 }
 
 impl Node {
