@@ -11,6 +11,7 @@ mod http_peer;
 mod idle_clients;
 mod lints;
 mod log_lines;
+mod newer_configs;
 mod persistence;
 mod released_files;
 mod replication;
