@@ -9,6 +9,7 @@ use foldhash::fast::FixedState;
 use crate::intset::IntSet;
 use crate::packed::{Item, Run};
 use crate::value::Digits;
+use crate::zset::TreeBuilder;
 use crate::{Compact, Hash, Set, Value, Zset};
 
 const REPEATED_FIELD: &str = "a field that is there twice";
@@ -21,6 +22,8 @@ pub(super) struct Collection {
     run: Run,
     /// The scores of the members in `run`.
     scores: Vec<f64>,
+    /// The members of a large sorted set that have left `run`.
+    tree: Option<Box<TreeBuilder>>,
     /// The value cannot have a compact encoding.
     is_large: bool,
     compact: Compact,
@@ -30,7 +33,15 @@ pub(super) struct Collection {
 impl Collection {
     /// `empty` is an empty value of the wanted type.
     pub(super) fn new(empty: Value, compact: Compact, seed: u64) -> Collection {
-        Collection { value: empty, run: Run::new(), scores: Vec::new(), is_large: false, compact, seed }
+        Collection {
+            value: empty,
+            run: Run::new(),
+            scores: Vec::new(),
+            tree: None,
+            is_large: false,
+            compact,
+            seed,
+        }
     }
 
     /// Adds a list element, a member, a field or a field's value.
@@ -69,9 +80,6 @@ impl Collection {
     fn move_to_table(&mut self) -> Result<(), &'static str> {
         let (compact, seed, mut items) = (&self.compact, self.seed, self.run.iter());
         let (mut one, mut two) = (Digits::default(), Digits::default());
-        if let Value::Zset(small @ Zset::Small(_)) = &mut self.value {
-            *small = Zset::new_large(seed);
-        }
         let mut scores = self.scores.drain(..);
         while let Some(item) = items.next() {
             let text = item.as_bytes(&mut one);
@@ -82,9 +90,10 @@ impl Collection {
                         .then_some(())
                         .ok_or(REPEATED_FIELD)?;
                 }
-                Value::Zset(zset) => {
+                Value::Zset(_) => {
                     let score = scores.next().expect("the element is whole");
-                    zset.set(text, score, compact, seed).is_none().then_some(()).ok_or(REPEATED_MEMBER)?;
+                    let tree = self.tree.get_or_insert_with(|| Box::new(TreeBuilder::new(seed)));
+                    tree.add(text, score).then_some(()).ok_or(REPEATED_MEMBER)?;
                 }
                 Value::Set(set) => set.add(text, compact, seed).then_some(()).ok_or(REPEATED_MEMBER)?,
                 Value::List(_) | Value::String(_) => unreachable!("these have no table"),
@@ -96,6 +105,9 @@ impl Collection {
 
     /// The value, after its last element.
     pub(super) fn finish(mut self) -> Result<Value, &'static str> {
+        if let Some(tree) = self.tree {
+            return Ok(Value::Zset(Zset::Large(Box::new(tree.finish()))));
+        }
         if self.run.len() == 0 {
             return Ok(self.value);
         }

@@ -9,8 +9,8 @@ use core_types::format_double;
 use crate::keyspace::Compact;
 use crate::packed::{At, Item, Packed, Run};
 use crate::value::Digits;
-pub(crate) use tree::Node;
 pub use tree::Tree;
+pub(crate) use tree::{Node, TreeBuilder};
 
 /// A sorted set: members ordered by score, and by their bytes if the scores are equal.
 #[derive(Clone, Debug)]

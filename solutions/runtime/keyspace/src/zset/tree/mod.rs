@@ -1,3 +1,5 @@
+mod builder;
+
 use std::cmp::Ordering;
 
 use core_types::Rng;
@@ -6,6 +8,7 @@ use crate::dict::{Chunks, Dict, Slot};
 use crate::element_writer::Element;
 use crate::packed::Item;
 use crate::sampling::estimate_sum;
+pub(crate) use builder::TreeBuilder;
 
 /// The large encoding of a sorted set, with lookup by member, by score and by rank.
 ///
@@ -115,13 +118,20 @@ impl Tree {
             }
             return Some(before);
         }
+        let new = self.push_detached(member, hash, score);
+        self.root = self.attach(self.root, new);
+        None
+    }
+
+    /// Adds a new member to the table, but not yet to the tree.
+    #[inline]
+    fn push_detached(&mut self, member: &[u8], hash: u32, score: f64) -> SearchKey {
         let priority = self.rng.next_u64() as u32;
         let member = member.into();
         let index = self.nodes.push(Node { member, score, left: NONE, right: NONE, size: 1, priority, hash });
         let index = u32::try_from(index).ok().filter(|index| *index != NONE);
         let index = index.expect("fewer than four billion members");
-        self.root = self.attach(self.root, SearchKey { index, score, priority });
-        None
+        SearchKey { index, score, priority }
     }
 
     /// Removes a member. Returns its score.
