@@ -48,9 +48,9 @@ pub struct Effects {
     pub expired: u64,
     /// `FLUSHALL` has run.
     pub emptied: bool,
-    /// The name of an unsupported type in the command's input, as in `RESTORE` of a stream. If the command
+    /// An unsupported type in the command's input, as in `RESTORE` of a stream. If the command
     /// came from a master or a file, this node is now missing that data.
-    pub missing: Option<&'static str>,
+    pub missing: Option<crate::rdb::MissingType>,
     /// Why a `RESTORE` payload is corrupt. The client gets only a generic error.
     pub damaged: Option<crate::rdb::RdbErrorKind>,
     /// Set if the command blocks instead of replying.

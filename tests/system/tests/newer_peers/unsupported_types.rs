@@ -6,13 +6,26 @@ use system::{Kind, Server, wait};
 use Kind::Ours;
 
 /// Commands that create a value of an unsupported type, and the message that our replica logs for it.
-const VALUES: [(&[&str], &str); 3] = [
+const VALUES: [(&[&str], &str); 7] = [
     (&["XADD odd * f v"], "key \"odd\" in database 3 is a stream"),
     (
         &["HSET odd f v g w", "HEXPIRE odd 10000 FIELDS 1 f"],
         "key \"odd\" in database 3 is a hash with fields that expire",
     ),
     (&["ARSET odd 5 v"], "key \"odd\" in database 3 is a sparse array"),
+    (&["PHSET odd /a FIELDS 1 f v"], "key \"odd\" in database 3 is a path hash"),
+    (
+        &["SADD odd a b", "SEXPIRE odd 10000 MEMBERS 1 a"],
+        "key \"odd\" in database 3 is a set with members that expire",
+    ),
+    (
+        &["CONFIG SET bitmap-default-roaring yes", "SETBIT odd 100 1"],
+        "key \"odd\" in database 3 is a compressed bitmap",
+    ),
+    (
+        &["CONFIG SET hash-min-template-entries 2", "HSET odd a 1 b 2"],
+        "key \"odd\" in database 3 is a hash with a template",
+    ),
 ];
 
 /// The replica keeps its old data, logs the key and its type, and does not retry. Once the key is deleted,
@@ -75,16 +88,21 @@ fn the_error_for_migrating_a_newer_type_names_the_key_and_the_type() {
     });
 }
 
-/// After its last field TTL is removed, a hash is an ordinary hash again, in whatever encoding it is sent.
+/// After the last TTL of its elements is removed, a hash or a set is an ordinary one again, in whatever
+/// encoding it is sent.
 #[test]
-fn a_hash_from_newer_servers_is_accepted_after_hpersist() {
+fn collections_of_newer_servers_are_accepted_once_no_element_expires() {
     each_newer(|newer| {
         let master = Server::start(newer, &[]);
         for line in ["HSET h f v g w", "HEXPIRE h 10000 FIELDS 1 f", "HPERSIST h FIELDS 1 f"] {
             master.run(line);
         }
+        for line in ["SADD s a b", "SEXPIRE s 10000 MEMBERS 1 a", "SPERSIST s MEMBERS 1 a"] {
+            master.run(line);
+        }
         let replica = Server::start_replica(Ours, &master, &[]);
         replica.wait_for_offset_of(&master);
         assert_eq!((replica.text("HGET h f"), replica.text("HGET h g")), ("v".into(), "w".into()));
+        assert_eq!(replica.run("SORT_RO s ALPHA"), master.run("SORT_RO s ALPHA"));
     });
 }

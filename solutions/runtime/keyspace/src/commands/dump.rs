@@ -4,7 +4,7 @@ use super::time_arguments::{self, Unit};
 use super::{Ctx, integer};
 use crate::access_stats::AccessStats;
 use crate::context::{ErrorReply, Outcome};
-use crate::rdb::{self, BadDump, RdbErrorKind};
+use crate::rdb::{self, BadDump, MissingType};
 use crate::value::Digits;
 use crate::{Classes, errors};
 
@@ -52,9 +52,9 @@ impl RestoreOptions {
 }
 
 /// The error for a valid payload of an unsupported type. It starts with the text of Redis's error.
-fn unsupported(key: &[u8], kind: &str) -> ErrorReply {
+fn unsupported(key: &[u8], missing: &MissingType) -> ErrorReply {
     let key = show_bytes(key);
-    format!("ERR Bad data format: key \"{key}\" is a {kind}, a type that does not exist here").into()
+    format!("ERR Bad data format: key \"{key}\" is {missing}").into()
 }
 
 pub(crate) fn restore(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
@@ -71,16 +71,14 @@ pub(crate) fn restore(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     let value = match rdb::restore(&args[3], ctx.keyspace) {
         Ok(value) => value,
         Err(BadDump::Footer) => return Err("ERR DUMP payload version or checksum are wrong".into()),
-        Err(BadDump::Format(RdbErrorKind::UnknownOpcode(code))) if rdb::is_newer(&args[3]) => {
-            return Err(unsupported(key, &format!("value of RDB type {code}")));
-        }
         Err(BadDump::Format(error)) => {
             ctx.effects.damaged = Some(error);
             return Err("ERR Bad data format".into());
         }
-        Err(BadDump::Unsupported(name)) => {
-            ctx.effects.missing = Some(name);
-            return Err(unsupported(key, name));
+        Err(BadDump::Unsupported(missing)) => {
+            let error = unsupported(key, &missing);
+            ctx.effects.missing = Some(missing);
+            return Err(error);
         }
     };
 

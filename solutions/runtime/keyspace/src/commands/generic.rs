@@ -106,7 +106,9 @@ pub(crate) fn move_key(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     if target == ctx.db {
         return Err(errors::SAME_OBJECT.into());
     }
-    let moved = ctx.write(key).is_some() && ctx.write_in(target, key).is_none();
+    // Only a master or an append-only file can send this option of Valkey 9.2: clients get an arity error.
+    let replace = args.is(3, "REPLACE");
+    let moved = ctx.write(key).is_some() && (ctx.write_in(target, key).is_none() || replace);
     if moved {
         let entry = ctx.keyspace.db_mut(ctx.db).remove(key).expect("the key has just been found");
         ctx.keyspace.db_mut(target).insert_entry(key, entry);

@@ -2,7 +2,7 @@ use super::crc64::crc64;
 use super::input::Input;
 use super::value_builder::Builder;
 use super::write::{kind_of, write_libraries, write_value};
-use super::{Options, RdbErrorKind, VALKEY_VERSION, VERSION, kind, opcode};
+use super::{MissingType, Options, RdbErrorKind, VALKEY_VERSION, VERSION, is_unknown_version, kind, opcode};
 use crate::{Keyspace, Libraries, Library, Value};
 
 /// The size of the footer: the RDB version and the checksum.
@@ -15,8 +15,8 @@ pub enum BadDump {
     Footer,
     /// The checksum is correct, but the content is not a valid value.
     Format(RdbErrorKind),
-    /// The value's type, named here, is not supported.
-    Unsupported(&'static str),
+    /// The value's type is not supported.
+    Unsupported(MissingType),
 }
 
 /// Serializes a value for `DUMP`: its type, its RDB encoding, the RDB version and a checksum.
@@ -97,11 +97,11 @@ pub fn restore(payload: &[u8], keyspace: &Keyspace) -> Result<Value, BadDump> {
     let (&code, rest) = body.split_first().ok_or(BadDump::Format(RdbErrorKind::Truncated))?;
     let version = version_of(payload);
     if code == opcode::KEY_META && version < VALKEY_VERSION {
-        return Err(BadDump::Unsupported("value with metadata of a module"));
+        return Err(BadDump::Unsupported(MissingType::new("value with metadata of a module", version)));
     }
     if !kind::is_known(code, version) {
-        return Err(match kind::name(code, version) {
-            Some(name) => BadDump::Unsupported(name),
+        return Err(match MissingType::of_code(code, version) {
+            Some(missing) => BadDump::Unsupported(missing),
             None => BadDump::Format(RdbErrorKind::UnknownOpcode(code)),
         });
     }
@@ -109,8 +109,8 @@ pub fn restore(payload: &[u8], keyspace: &Keyspace) -> Result<Value, BadDump> {
     let mut input = Input::new(Options::default().longest_string);
     input.push(rest);
     let built = build.step(&mut input);
-    if let (Ok(Some(_)), Some(name)) = (&built, build.unsupported()) {
-        return Err(BadDump::Unsupported(name));
+    if let (Ok(Some(_)), Some(missing)) = (&built, build.unsupported(version)) {
+        return Err(BadDump::Unsupported(missing));
     }
     match built {
         Ok(Some(value)) if value.is_empty_collection() => {
@@ -118,6 +118,9 @@ pub fn restore(payload: &[u8], keyspace: &Keyspace) -> Result<Value, BadDump> {
             Err(BadDump::Format(RdbErrorKind::Value(name, "it has no elements")))
         }
         Ok(Some(value)) => Ok(value),
+        Ok(None) | Err(_) if is_unknown_version(version) => {
+            Err(BadDump::Unsupported(MissingType::new(kind::UNKNOWN_ENCODING, version)))
+        }
         Ok(None) => Err(BadDump::Format(RdbErrorKind::Truncated)),
         Err(error) => Err(BadDump::Format(error)),
     }

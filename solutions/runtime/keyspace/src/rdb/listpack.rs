@@ -49,7 +49,8 @@ impl<'a> Iterator for Elements<'a> {
             return Some(Err("an element that is cut off or has no valid encoding"));
         };
         self.seen += 1;
-        match self.rest[size..].get(..backlen_width(size)) {
+        let rest = &self.rest[size..];
+        match rest.get(..backlen_width(size, rest)) {
             Some(back) if decode_backlen(back) == Some(size) => {
                 self.rest = &self.rest[size + back.len()..];
                 Some(Ok(item))
@@ -96,16 +97,20 @@ pub(super) fn little_endian(bytes: &[u8]) -> i64 {
     i64::from_le_bytes(whole)
 }
 
-/// The size of the backlen field. As in Redis (`lpEncodeBacklen`), each multi-byte width ends one value
-/// earlier than necessary.
-fn backlen_width(size: usize) -> usize {
-    match size {
+/// The width of the backlen at the start of `bytes`, which ends an element of `size` bytes.
+///
+/// The largest size that fits into two, three or four bytes has two forms. Most servers write it with an
+/// extra leading zero (`lpEncodeBacklen`), but Redis 8.8, Redis 8.10 and Valkey 9.1 had releases that do not.
+fn backlen_width(size: usize, bytes: &[u8]) -> usize {
+    let shortest = match size {
         0..=127 => 1,
-        128..16_383 => 2,
-        16_383..2_097_151 => 3,
-        2_097_151..268_435_455 => 4,
+        128..=16_383 => 2,
+        16_384..=2_097_151 => 3,
+        2_097_152..=268_435_455 => 4,
         _ => 5,
-    }
+    };
+    let is_padded = matches!(size, 16_383 | 2_097_151 | 268_435_455) && bytes.first() == Some(&0);
+    shortest + usize::from(is_padded)
 }
 
 /// Decodes a backlen: big-endian, seven bits per byte. All but the first byte have the top bit set.

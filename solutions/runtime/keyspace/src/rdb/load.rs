@@ -2,7 +2,10 @@ use core_types::{Millis, Offset, ReplId};
 
 use super::input::Input;
 use super::value_builder::Builder;
-use super::{Aux, FIRST_CHECKSUM_VERSION, RdbError, RdbErrorKind, VALKEY_VERSION, kind, opcode};
+use super::{
+    Aux, FIRST_CHECKSUM_VERSION, MissingType, RdbError, RdbErrorKind, VALKEY_VERSION, VERSION,
+    is_unknown_version, kind, opcode,
+};
 use crate::access_stats::AccessStats;
 use crate::value::Digits;
 use crate::{Compact, Keyspace, Library, Str, Usage, Value, parse_i64};
@@ -53,6 +56,8 @@ pub struct Loader {
     /// The expiry and access statistics of the next key.
     expire_at: Option<Millis>,
     stats: AccessStats,
+    /// The next key is protected from eviction, a promise that this node could not keep.
+    is_blessed: bool,
     loaded: u64,
     /// Empty collections: the first ten keys, and the total count.
     empty: (Vec<Vec<u8>>, u64),
@@ -87,21 +92,37 @@ enum State {
     Idle,
     Frequency,
     Library,
-    /// This many lengths are left of a size hint, which our tables do not need.
-    SizeHint(u8),
+    /// A hash template: its ID, the number of fields, and their names. It is skipped, so that the error can
+    /// name the first key that uses a template.
+    TemplateId,
+    TemplateFieldCount,
+    /// An unfinished slot import: its name, the number of slot ranges, and their bounds.
+    ImportName,
+    ImportRangeCount,
+    /// This many lengths or strings are left of a record that we do not need.
+    SkipLengths(u64),
+    SkipStrings(u64),
     Key {
         kind: u8,
     },
     /// The key of a value with an unsupported type.
-    Unsupported {
-        name: &'static str,
-    },
+    Unsupported(MissingType),
     Value {
         key: Str,
         build: Builder,
     },
     Checksum,
     End,
+}
+
+impl State {
+    fn skip_lengths(count: u64) -> State {
+        if count == 0 { State::Opcode } else { State::SkipLengths(count) }
+    }
+
+    fn skip_strings(count: u64) -> State {
+        if count == 0 { State::Opcode } else { State::SkipStrings(count) }
+    }
 }
 
 /// Large input is processed in slices of this size, to avoid copying all of it at once.
@@ -124,6 +145,7 @@ impl Loader {
             version: 0,
             expire_at: None,
             stats: AccessStats::default(),
+            is_blessed: false,
             loaded: 0,
             empty: (Vec::new(), 0),
             half_imported: false,
@@ -164,11 +186,33 @@ impl Loader {
                 match self.step() {
                     Ok(true) => self.item_start = self.input.position(),
                     Ok(false) => break,
-                    Err(kind) => return Err(self.fail(kind)),
+                    Err(kind) => {
+                        let kind = self.newer_encoding(&kind).unwrap_or(kind);
+                        return Err(self.fail(kind));
+                    }
                 }
             }
         }
         Ok(bytes.len())
+    }
+
+    /// The error to report instead of `error`, if the bytes may be valid in a format that we do not know.
+    fn newer_encoding(&self, error: &RdbErrorKind) -> Option<RdbErrorKind> {
+        if !matches!(error, RdbErrorKind::Length(_) | RdbErrorKind::Compression(_) | RdbErrorKind::Value(..))
+        {
+            return None;
+        }
+        match &self.state {
+            State::Unsupported(missing) if missing.is_newer => {
+                Some(RdbErrorKind::NewerPart(format!("a {}", missing.name)))
+            }
+            _ if !is_unknown_version(self.version) => None,
+            State::Value { key, .. } => {
+                let missing = MissingType::new(kind::UNKNOWN_ENCODING, self.version);
+                Some(RdbErrorKind::Unsupported { missing, db: self.db, key: key.to_vec() })
+            }
+            _ => Some(RdbErrorKind::NewerPart("a record in an unknown encoding".into())),
+        }
     }
 
     fn fail(&mut self, kind: RdbErrorKind) -> RdbError {
@@ -231,7 +275,7 @@ impl Loader {
                 }
                 None => None,
             },
-            State::Opcode => self.input.bytes().map(|[code]| after_opcode(code, self.version)).transpose()?,
+            State::Opcode => self.input.bytes().map(|[code]| self.after_opcode(code)).transpose()?,
             State::AuxName => self.input.string()?.map(|name| State::AuxValue { name }),
             State::AuxValue { name } => self.input.string()?.map(|value| {
                 store_aux(&mut self.aux, name, &value);
@@ -260,25 +304,33 @@ impl Loader {
                 State::Opcode
             }),
             State::Library => self.input.string()?.map(|code| self.add_library(&code)).transpose()?,
-            State::SizeHint(left) => self
-                .input
-                .length()?
-                .map(|_| if *left > 1 { State::SizeHint(*left - 1) } else { State::Opcode }),
+            State::TemplateId => self.input.length()?.map(|_| State::TemplateFieldCount),
+            State::TemplateFieldCount => self.input.length()?.map(State::skip_strings),
+            State::ImportName => self.input.string()?.map(|_| {
+                self.half_imported = true;
+                State::ImportRangeCount
+            }),
+            State::ImportRangeCount => {
+                self.input.length()?.map(|ranges| State::skip_lengths(ranges.saturating_mul(2)))
+            }
+            State::SkipLengths(left) => self.input.length()?.map(|_| State::skip_lengths(*left - 1)),
+            State::SkipStrings(left) => self.input.string()?.map(|_| State::skip_strings(*left - 1)),
             State::Key { kind } => self.input.string()?.map(|key| {
                 let build = Builder::new(*kind, &self.keyspace).expect("the type was checked");
                 State::Value { key, build }
             }),
-            State::Unsupported { name } => match self.input.string()? {
+            State::Unsupported(missing) => match self.input.string()? {
                 Some(key) => {
-                    return Err(RdbErrorKind::Unsupported { name, db: self.db, key: key.to_vec() });
+                    let missing = missing.clone();
+                    return Err(RdbErrorKind::Unsupported { missing, db: self.db, key: key.to_vec() });
                 }
                 None => None,
             },
             State::Value { key, build } => match build.step(&mut self.input)? {
                 Some(value) => {
                     let key = std::mem::replace(key, Str::Int(0));
-                    if let Some(name) = build.unsupported() {
-                        return Err(RdbErrorKind::Unsupported { name, db: self.db, key: key.to_vec() });
+                    if let Some(missing) = build.unsupported(self.version) {
+                        return Err(RdbErrorKind::Unsupported { missing, db: self.db, key: key.to_vec() });
                     }
                     self.insert(&key, value)?;
                     Some(State::Opcode)
@@ -299,6 +351,52 @@ impl Loader {
             None => return Ok(false),
         }
         Ok(true)
+    }
+
+    fn after_opcode(&mut self, code: u8) -> Result<State, RdbErrorKind> {
+        let version = self.version;
+        let is_newer = version > VERSION;
+        let is_valkey = version >= VALKEY_VERSION;
+        Ok(match code {
+            opcode::AUX => State::AuxName,
+            opcode::SELECT_DB => State::SelectDb,
+            // Size hints, which our tables do not need: the numbers of keys and of expiries. A slot's hint
+            // begins with the slot.
+            opcode::RESIZE_DB => State::SkipLengths(2),
+            opcode::SLOT_INFO => State::SkipLengths(3),
+            opcode::EXPIRE_MILLIS => State::ExpireMillis,
+            opcode::EXPIRE_SECONDS => State::ExpireSeconds,
+            opcode::IDLE => State::Idle,
+            opcode::FREQ => State::Frequency,
+            opcode::FUNCTION2 => State::Library,
+            opcode::FUNCTION_PRE_GA => {
+                return Err(RdbErrorKind::UnsupportedPart(
+                    "a function library of a release candidate of Redis 7.0",
+                ));
+            }
+            opcode::MODULE_AUX => return Err(RdbErrorKind::UnsupportedPart("the data of a module")),
+            opcode::SLOT_IMPORT if is_valkey => State::ImportName,
+            opcode::KEY_META if is_newer => {
+                return Err(RdbErrorKind::NewerPart("a module's metadata for a key".into()));
+            }
+            opcode::HASH_TEMPLATE if is_newer && !is_valkey => State::TemplateId,
+            opcode::NO_EVICT if is_newer && !is_valkey => {
+                self.is_blessed = true;
+                State::Opcode
+            }
+            opcode::END if version < FIRST_CHECKSUM_VERSION => State::End,
+            opcode::END => State::Checksum,
+            kind::LIMIT.. if is_newer => {
+                return Err(RdbErrorKind::NewerPart(format!("a record with RDB opcode {code}")));
+            }
+            _ if !kind::is_known(code, version) => State::Unsupported(
+                MissingType::of_code(code, version).ok_or(RdbErrorKind::UnknownOpcode(code))?,
+            ),
+            _ if self.is_blessed => {
+                State::Unsupported(MissingType::new("value that BLESS protects", version))
+            }
+            _ => State::Key { kind: code },
+        })
     }
 
     fn select(&mut self, db: u64) -> Result<State, RdbErrorKind> {
@@ -349,41 +447,19 @@ fn version_of(bytes: [u8; 9]) -> Result<u32, RdbErrorKind> {
         let all = digits.iter().all(u8::is_ascii_digit);
         all.then(|| digits.iter().fold(0, |sum, digit| sum * 10 + u32::from(digit - b'0')))
     };
+    // Valkey begins a compressed file with `VCS`, the version of that header, and the codec.
+    if let [b'V', b'C', b'S', _, codec, ..] = bytes {
+        return Err(RdbErrorKind::CompressedFile(match codec {
+            1 => "LZ4",
+            2 => "Zstd",
+            _ => "an unknown codec",
+        }));
+    }
     let digits = bytes.strip_prefix(b"REDIS").or(bytes.strip_prefix(b"VALKEY"));
     match digits.and_then(number).ok_or(RdbErrorKind::Magic)? {
         0 => Err(RdbErrorKind::Version(0)),
         version => Ok(version),
     }
-}
-
-fn after_opcode(code: u8, version: u32) -> Result<State, RdbErrorKind> {
-    Ok(match code {
-        opcode::AUX => State::AuxName,
-        opcode::SELECT_DB => State::SelectDb,
-        // The numbers of keys and of expiries. A slot's hint begins with the slot.
-        opcode::RESIZE_DB => State::SizeHint(2),
-        opcode::SLOT_INFO => State::SizeHint(3),
-        opcode::EXPIRE_MILLIS => State::ExpireMillis,
-        opcode::EXPIRE_SECONDS => State::ExpireSeconds,
-        opcode::IDLE => State::Idle,
-        opcode::FREQ => State::Frequency,
-        opcode::FUNCTION2 => State::Library,
-        opcode::FUNCTION_PRE_GA => {
-            return Err(RdbErrorKind::UnsupportedPart(
-                "a function library of a release candidate of Redis 7.0",
-            ));
-        }
-        opcode::SLOT_IMPORT if version >= VALKEY_VERSION => return Err(RdbErrorKind::HalfImported),
-        opcode::MODULE_AUX => return Err(RdbErrorKind::UnsupportedPart("the data of a module")),
-        opcode::KEY_META => return Err(RdbErrorKind::UnsupportedPart("a module's metadata for a key")),
-        opcode::END if version < FIRST_CHECKSUM_VERSION => State::End,
-        opcode::END => State::Checksum,
-        _ if kind::is_known(code, version) => State::Key { kind: code },
-        _ => match kind::name(code, version) {
-            Some(name) => State::Unsupported { name },
-            None => return Err(RdbErrorKind::UnknownOpcode(code)),
-        },
-    })
 }
 
 /// A stored checksum of zero means that checksums were disabled.

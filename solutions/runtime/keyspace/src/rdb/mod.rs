@@ -20,10 +20,16 @@
 //! | 11 | Redis 7.2, Valkey 7.2 and 8 | sets as listpacks |
 //! | 12 | Redis 7.4 to 8.4 | hashes with fields that expire; the sizes of slots |
 //! | 13, 14 | Redis 8.6, 8.8 | metadata of modules for a key; sparse arrays; more in streams |
-//! | 80 | Valkey 9 | its own signature and hash field expiries; unfinished slot imports |
+//! | 15 to 17 | Redis 8.10, 8.12 | hashes with templates; compressed bitmaps; set member expiries; `BLESS` |
+//! | 80 | Valkey 9.0 | its own signature and hash field expiries; unfinished slot imports |
+//! | 81 | Valkey 9.2 | path hashes; whole files in LZ4 or Zstd |
 //!
 //! A file of any version loads if all its values are supported. Type codes from 22 up have different meanings
 //! in Redis and Valkey.
+//!
+//! In a format newer than ours, an unknown type or opcode is reported as "written by a newer server", so that
+//! nobody discards a good file as corrupt. In a format newer than all in this table, so is an unknown
+//! encoding.
 //!
 //! # Differences from Redis
 //! - A master that has just started without data adds the auxiliary field `ha-started-empty` once it has
@@ -38,6 +44,7 @@ mod collection;
 mod crc64;
 mod dump;
 mod input;
+mod kind;
 mod listpack;
 mod load;
 mod lzf;
@@ -52,6 +59,7 @@ use core_types::{Offset, ReplId};
 
 pub use crc64::{Crc64, crc64};
 pub use dump::{BadDump, dump, dump_libraries, is_newer, restore, restore_libraries, seal};
+pub use kind::MissingType;
 pub use load::{Loader, Options, load};
 pub use lzf::{BadLzf, decompress};
 pub use write::save;
@@ -65,6 +73,19 @@ const VERSION: u32 = 10;
 
 /// The first version of Valkey's own format, which diverged from Redis's in Valkey 9.
 const VALKEY_VERSION: u32 = 80;
+
+/// The newest versions that Redis and Valkey are known to write.
+const NEWEST_REDIS_VERSION: u32 = 17;
+const NEWEST_VALKEY_VERSION: u32 = 81;
+
+/// Marks an error that is due to the file's format, and not to damage.
+const NEWER_SERVER: &str = "written by a newer server";
+
+/// True for a version that may encode even the supported types in a way that we do not know.
+fn is_unknown_version(version: u32) -> bool {
+    let newest = if version < VALKEY_VERSION { NEWEST_REDIS_VERSION } else { NEWEST_VALKEY_VERSION };
+    version > newest
+}
 
 /// The first version that ends with a checksum (Redis 2.6).
 const FIRST_CHECKSUM_VERSION: u32 = 5;
@@ -93,6 +114,10 @@ pub struct Aux {
 
 /// Opcodes appear in the same byte of the file as value types.
 mod opcode {
+    /// `BLESS` has protected the next key from eviction (Redis only).
+    pub(super) const NO_EVICT: u8 = 241;
+    /// Field names that several hashes share (Redis only).
+    pub(super) const HASH_TEMPLATE: u8 = 242;
     /// Module metadata for the next key (since Redis 8.6).
     pub(super) const KEY_META: u8 = 243;
     /// Valkey uses the code of `KEY_META` for slots that were being imported when the file was written.
@@ -111,87 +136,6 @@ mod opcode {
     pub(super) const END: u8 = 255;
 }
 
-/// Types of values.
-mod kind {
-    pub(super) const STRING: u8 = 0;
-    pub(super) const LIST: u8 = 1;
-    pub(super) const SET: u8 = 2;
-    pub(super) const ZSET: u8 = 3;
-    pub(super) const HASH: u8 = 4;
-    pub(super) const ZSET_2: u8 = 5;
-    pub(super) const HASH_ZIPMAP: u8 = 9;
-    pub(super) const LIST_ZIPLIST: u8 = 10;
-    pub(super) const SET_INTSET: u8 = 11;
-    pub(super) const ZSET_ZIPLIST: u8 = 12;
-    pub(super) const HASH_ZIPLIST: u8 = 13;
-    pub(super) const QUICKLIST: u8 = 14;
-    pub(super) const HASH_LISTPACK: u8 = 16;
-    pub(super) const ZSET_LISTPACK: u8 = 17;
-    pub(super) const QUICKLIST2: u8 = 18;
-    pub(super) const SET_LISTPACK: u8 = 20;
-    /// A hash with field expiries. Redis keeps using this type after the last expiry has been removed.
-    pub(super) const HASH_LISTPACK_EX: u8 = 25;
-
-    /// The name used in errors for a hash in which at least one field has an expiry.
-    pub(super) const EXPIRING_HASH: &str = "hash with fields that expire";
-
-    /// True for a type that can be loaded from a file of this version.
-    pub(super) fn is_known(code: u8, version: u32) -> bool {
-        if code == HASH_LISTPACK_EX {
-            return version < super::VALKEY_VERSION;
-        }
-        matches!(
-            code,
-            STRING
-                | LIST
-                | HASH
-                | HASH_ZIPMAP
-                | LIST_ZIPLIST
-                | HASH_ZIPLIST
-                | QUICKLIST
-                | HASH_LISTPACK
-                | QUICKLIST2
-                | SET
-                | SET_INTSET
-                | SET_LISTPACK
-                | ZSET
-                | ZSET_2
-                | ZSET_ZIPLIST
-                | ZSET_LISTPACK
-        )
-    }
-
-    /// The name of a type, for error messages. It depends on the file's version. `None` for an unknown code.
-    pub(super) fn name(code: u8, version: u32) -> Option<&'static str> {
-        if version >= super::VALKEY_VERSION && code > 21 {
-            return (code == 22).then_some(EXPIRING_HASH);
-        }
-        Some(match code {
-            0 => "string",
-            1 => "list",
-            2 => "set",
-            3 => "sorted set",
-            4 => "hash",
-            5 => "sorted set with binary scores",
-            6 | 7 => "module value",
-            9 => "zipmap",
-            10 => "list ziplist",
-            11 => "intset",
-            12 => "zset ziplist",
-            13 => "hash ziplist",
-            14 => "quicklist",
-            15 | 19 | 21 | 26 | 27 => "stream",
-            16 => "hash listpack",
-            17 => "zset listpack",
-            18 => "quicklist of listpacks",
-            20 => "set listpack",
-            22..=25 => EXPIRING_HASH,
-            28 => "sparse array",
-            _ => return None,
-        })
-    }
-}
-
 /// Why a file cannot be loaded, and where.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RdbError {
@@ -208,12 +152,12 @@ pub enum RdbErrorKind {
     Magic,
     /// An invalid version number.
     Version(u32),
-    /// A byte that is neither an opcode nor a type.
+    /// A byte that is neither an opcode nor a type, in a version of which we know every code.
     UnknownOpcode(u8),
     /// A key of an unsupported type.
     Unsupported {
-        /// The name of the type.
-        name: &'static str,
+        /// The type.
+        missing: MissingType,
         /// The key's database.
         db: usize,
         /// The key.
@@ -221,6 +165,10 @@ pub enum RdbErrorKind {
     },
     /// Something other than a key that cannot be kept, and its description.
     UnsupportedPart(&'static str),
+    /// A record of a newer format that cannot be kept and whose key is unknown, and its description.
+    NewerPart(String),
+    /// The whole file is compressed, with the codec that is named here.
+    CompressedFile(&'static str),
     /// Slots that were being imported when the file was written: some of their keys are still missing.
     HalfImported,
     /// An invalid length or string encoding, with its first byte.
@@ -256,11 +204,20 @@ impl fmt::Display for RdbErrorKind {
             Magic => f.write_str("wrong signature, not an RDB file"),
             Version(version) => write!(f, "can't handle RDB format version {version}"),
             UnknownOpcode(code) => write!(f, "unknown RDB opcode or value type {code}"),
-            Unsupported { name, db, key } => {
+            Unsupported { missing, db, key } => {
                 let key = core_types::show_bytes(key);
-                write!(f, "key \"{key}\" in database {db} is a {name}, a type that does not exist here")
+                write!(f, "key \"{key}\" in database {db} is {missing}")
             }
             UnsupportedPart(what) => write!(f, "the snapshot holds {what}, which cannot be kept here"),
+            NewerPart(what) => {
+                write!(f, "the snapshot holds {what}, which cannot be kept here ({NEWER_SERVER})")
+            }
+            CompressedFile(codec) => {
+                write!(
+                    f,
+                    "the snapshot is compressed with {codec}, which cannot be read here ({NEWER_SERVER})"
+                )
+            }
             HalfImported => f.write_str("slots whose migration was not complete when this was written"),
             Length(byte) => write!(f, "invalid length or string encoding 0x{byte:02x}"),
             TooLong(claimed, limit) => write!(f, "a string claims {claimed} bytes, the limit is {limit}"),

@@ -1,6 +1,6 @@
 use super::collection::Collection;
 use super::input::Input;
-use super::{RdbErrorKind, VERSION, kind, listpack, ziplist};
+use super::{MissingType, RdbErrorKind, VERSION, kind, listpack, ziplist};
 use crate::packed::Item;
 use crate::score::parse_score;
 use crate::value::Digits;
@@ -20,7 +20,7 @@ pub(super) struct Builder {
     is_half_read: bool,
     /// In a quicklist: whether the next node is a plain element instead of a listpack.
     plain: Option<bool>,
-    /// For a hash: whether one of its fields expires.
+    /// For a hash or a set: whether one of its elements expires.
     expiring: bool,
 }
 
@@ -41,7 +41,9 @@ impl Builder {
             | kind::HASH_ZIPLIST
             | kind::HASH_LISTPACK
             | kind::HASH_LISTPACK_EX => Some(Value::Hash(Hash::new())),
-            kind::SET | kind::SET_INTSET | kind::SET_LISTPACK => Some(Value::Set(Set::new())),
+            kind::SET | kind::SET_INTSET | kind::SET_LISTPACK | kind::SET_LISTPACK_EX => {
+                Some(Value::Set(Set::new()))
+            }
             kind::ZSET | kind::ZSET_2 | kind::ZSET_ZIPLIST | kind::ZSET_LISTPACK => {
                 Some(Value::Zset(Zset::new()))
             }
@@ -52,8 +54,8 @@ impl Builder {
     }
 
     /// The unsupported feature that the completed value uses, if any.
-    pub(super) fn unsupported(&self) -> Option<&'static str> {
-        self.expiring.then_some(kind::EXPIRING_HASH)
+    pub(super) fn unsupported(&self, version: u32) -> Option<MissingType> {
+        if self.expiring { MissingType::of_code(self.kind, version) } else { None }
     }
 
     /// Consumes the available input, and returns the value once it is complete. The caller must check for an
@@ -71,8 +73,8 @@ impl Builder {
                 | kind::ZSET_2
                 | kind::QUICKLIST
                 | kind::QUICKLIST2 => input.length()?,
-                // Skip the stored minimum of the field expiries. It may be stale if an expiry was removed.
-                kind::HASH_LISTPACK_EX => input.bytes::<8>().map(|_| 1),
+                // Skip the stored minimum of the expiries. It may be stale if an expiry was removed.
+                kind::HASH_LISTPACK_EX | kind::SET_LISTPACK_EX => input.bytes::<8>().map(|_| 1),
                 // The whole value is one string.
                 _ => Some(1),
             };
@@ -112,8 +114,8 @@ impl Builder {
     }
 }
 
-/// Adds the elements of a string that holds a list node or a whole value. Returns false if a field has an
-/// expiry.
+/// Adds the elements of a string that holds a list node or a whole value. Returns false if one of them
+/// has an expiry.
 fn add_blob(
     to: &mut Collection,
     kind: u8,
@@ -142,7 +144,7 @@ fn add_blob(
 }
 
 /// Adds `items`, in which a field is followed by its value, and a sorted set's member by its score. With
-/// `HASH_LISTPACK_EX`, an expiry follows each value. Returns false if that is not 0.
+/// `HASH_LISTPACK_EX` and `SET_LISTPACK_EX`, each element ends with an expiry. Returns false if that is not 0.
 fn add_all<'a>(
     to: &mut Collection,
     kind: u8,
@@ -164,8 +166,8 @@ fn add_all<'a>(
             _ => {}
         }
         to.end_element()?;
-        if kind == kind::HASH_LISTPACK_EX {
-            match next("a field without an expiry")? {
+        if matches!(kind, kind::HASH_LISTPACK_EX | kind::SET_LISTPACK_EX) {
+            match next("an element without an expiry")? {
                 Item::Int(0) => {}
                 Item::Int(_) => return Ok(false),
                 Item::Bytes(_) => return Err("an expiry that is not a number"),

@@ -1,7 +1,7 @@
 //! `DUMP` and `RESTORE`, which also test every RDB encoding of lists and hashes.
 
 use core_types::{ArgsBuf, ExpiredKey, Rng, show_command};
-use keyspace::rdb::{BadDump, crc64, dump, restore};
+use keyspace::rdb::{BadDump, MissingType, crc64, dump, restore};
 use keyspace::{Keyspace, Value};
 use proptest::prelude::*;
 
@@ -198,15 +198,17 @@ fn a_payload_with_a_bad_footer_is_rejected() {
 #[test]
 fn newer_payloads_are_accepted_if_their_type_is_supported() {
     let keyspace = Keyspace::new(1, 1);
-    let expiring = Err(BadDump::Unsupported("hash with fields that expire"));
+    let unsupported =
+        |name: &str| Err(BadDump::Unsupported(MissingType { name: name.into(), is_newer: true }));
+    let expiring = unsupported("hash with fields that expire");
     // The RDB versions of Redis 7.2, 7.4, 8.6, 8.8 and Valkey 9.
     for version in [11, 12, 13, 14, 80] {
         assert_eq!(show(restore(&payload_in(version, 0, b"\x01x"), &keyspace).unwrap()), "string");
     }
     assert_eq!(restore(&payload_in(14, 24, b""), &keyspace), expiring);
     assert_eq!(restore(&payload_in(80, 22, b""), &keyspace), expiring);
-    assert_eq!(restore(&payload_in(14, 28, b""), &keyspace), Err(BadDump::Unsupported("sparse array")));
-    let meta = Err(BadDump::Unsupported("value with metadata of a module"));
+    assert_eq!(restore(&payload_in(14, 28, b""), &keyspace), unsupported("sparse array"));
+    let meta = unsupported("value with metadata of a module");
     assert_eq!(restore(&payload_in(14, 243, b"\x01"), &keyspace), meta);
 }
 

@@ -16,6 +16,7 @@ mod packed;
 mod propagation;
 mod random_commands;
 mod rdb;
+mod rdb_newer;
 mod rdb_sets;
 mod replay;
 mod slots;

@@ -1,7 +1,7 @@
 //! RDB files: those of real Redis, our own, and corrupt ones.
 
 use core_types::{Millis, Offset, ReplId};
-use keyspace::rdb::{Aux, BadLzf, Loader, Options, RdbError, RdbErrorKind, load, save};
+use keyspace::rdb::{Aux, BadLzf, Loader, MissingType, Options, RdbError, RdbErrorKind, load, save};
 use keyspace::{Entry, Keyspace, Str, Usage, Value};
 use proptest::prelude::*;
 
@@ -79,6 +79,11 @@ fn error(bytes: &[u8]) -> RdbErrorKind {
     load(bytes, 2, 1, Options::default()).expect_err("a file that is wrong").kind
 }
 
+/// The error for a key in database 0 that has a type with this name.
+fn unsupported(name: &str, is_newer: bool, key: &[u8]) -> RdbErrorKind {
+    RdbErrorKind::Unsupported { missing: MissingType { name: name.into(), is_newer }, db: 0, key: key.into() }
+}
+
 #[test]
 fn every_opcode_is_parsed_or_skipped() {
     let body = [
@@ -116,24 +121,23 @@ fn empty_collections_are_dropped_and_reported() {
 #[test]
 fn each_kind_of_corruption_has_its_own_error() {
     use RdbErrorKind::*;
-    let expiring = || Unsupported { name: "hash with fields that expire", db: 0, key: b"h".into() };
+    let expiring = || unsupported("hash with fields that expire", true, b"h");
     for (bytes, expected) in [
         (&b"REDIX0010"[..], Magic),
         (b"REDIS00x0", Magic),
         (b"REDIS0000", Version(0)),
         (b"VALKEY000", Version(0)),
         (b"VALKEY80\xfa", Magic),
-        (b"VALKEY080\xf3", HalfImported),
-        (b"REDIS0014\xf2", UnknownOpcode(242)),
+        (b"REDIS0010\xf2", UnknownOpcode(242)),
         (b"REDIS0010\xc8", UnknownOpcode(200)),
-        (b"REDIS0010\x06\x01m", Unsupported { name: "module value", db: 0, key: b"m".into() }),
+        (b"REDIS0010\x06\x01m", unsupported("module value", false, b"m")),
         (b"REDIS0012\x18\x01h", expiring()),
         (b"VALKEY080\x16\x01h", expiring()),
         // In Valkey's files, the type codes after 22 are not hashes.
-        (b"VALKEY080\x19\x01h", UnknownOpcode(25)),
-        (b"REDIS0014\x1b\x01s", Unsupported { name: "stream", db: 0, key: b"s".into() }),
-        (b"REDIS0014\x1c\x01a", Unsupported { name: "sparse array", db: 0, key: b"a".into() }),
-        (b"REDIS0014\xf3\x01", UnsupportedPart("a module's metadata for a key")),
+        (b"VALKEY080\x19\x01h", unsupported("value of RDB type 25", true, b"h")),
+        (b"REDIS0014\x1b\x01s", unsupported("stream", true, b"s")),
+        (b"REDIS0014\x1c\x01a", unsupported("sparse array", true, b"a")),
+        (b"REDIS0014\xf3\x01", NewerPart("a module's metadata for a key".into())),
         (b"REDIS0010\xf5\x04code", UnsupportedPart("a function library without a valid header")),
         (b"REDIS0010\xf6\x01n", UnsupportedPart("a function library of a release candidate of Redis 7.0")),
         (b"REDIS0010\xfe\x02", Database(2, 2)),
@@ -172,14 +176,14 @@ fn a_hash_whose_field_expiries_were_removed_is_loaded() {
     assert_eq!(hash.len(), 2);
     let expires = b"\xf4\x79\xe1\x74\xa2\xa2\x01\0\0\x09";
     let kind = error(&[b"REDIS0014", &hash_with_expiry(expires)[..]].concat());
-    let named = RdbErrorKind::Unsupported { name: "hash with fields that expire", db: 0, key: b"h".into() };
-    assert_eq!(kind, named);
+    assert_eq!(kind, unsupported("hash with fields that expire", true, b"h"));
 }
 
 #[test]
 fn an_error_includes_the_file_offset() {
     let error = load(b"REDIS0010\xfe\x01\x0f\x01k", 2, 1, Options::default()).unwrap_err();
-    let kind = RdbErrorKind::Unsupported { name: "stream", db: 1, key: b"k".into() };
+    let missing = MissingType { name: "stream".into(), is_newer: false };
+    let kind = RdbErrorKind::Unsupported { missing, db: 1, key: b"k".into() };
     assert_eq!(error, RdbError { position: 12, kind });
     let text = "key \"k\" in database 1 is a stream, a type that does not exist here, at byte 12";
     assert_eq!(error.to_string(), text);

@@ -88,9 +88,14 @@ pub(super) fn file_name(path: &str) -> &str {
 fn rdb_advice(error: &RdbError) -> &'static str {
     match error.kind {
         RdbErrorKind::Unsupported { .. } => {
-            ". Start redis-server with this file, delete the keys of that type, let it save, and start again"
+            ". Start the server that wrote this file, convert or delete the keys of that type, let it save, and \
+             start again"
         }
-        RdbErrorKind::UnsupportedPart(_) => {
+        RdbErrorKind::CompressedFile(_) => {
+            ". Start the server that wrote this file with 'rdbcompression yes', let it run SAVE (BGREWRITEAOF \
+             for an append-only file), and start again"
+        }
+        RdbErrorKind::UnsupportedPart(_) | RdbErrorKind::NewerPart(_) => {
             ". Start the server that wrote this file, remove that part, let it save, and start again"
         }
         RdbErrorKind::HalfImported => {
@@ -104,8 +109,9 @@ fn rdb_advice(error: &RdbError) -> &'static str {
 fn explain(error: &ApplyError, name: &str, at: u64) -> String {
     let what = match error {
         ApplyError::UnknownCommand(command) => format!("Unknown command '{command}'"),
-        ApplyError::Value { command, key, kind } => {
-            format!("Unknown type '{kind}' of key \"{key}\" in a command '{command}'")
+        ApplyError::Value { command, key, missing } => {
+            let origin = if missing.is_newer { " (written by a newer server)" } else { "" };
+            format!("Unknown type '{}' of key \"{key}\" in a command '{command}'{origin}", missing.name)
         }
         ApplyError::Unsupported { .. } | ApplyError::Failed { .. } | ApplyError::Database { .. } => {
             format!("Can't apply {error}")

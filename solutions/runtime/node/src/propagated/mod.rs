@@ -13,6 +13,7 @@ use std::fmt;
 use std::ops::RangeInclusive;
 
 use core_types::{Args, ArgsBuf, show_bytes, show_command};
+use keyspace::rdb::MissingType;
 use keyspace::{Flags, Handler};
 
 use crate::table::{Command, Names, Run};
@@ -63,7 +64,7 @@ pub(crate) enum ApplyError {
     /// The command replied with an error.
     Failed { command: String, error: String },
     /// `RESTORE` of a type that this node does not have.
-    Value { command: String, key: String, kind: &'static str },
+    Value { command: String, key: String, missing: MissingType },
     /// A database that this node does not have.
     Database { db: usize, databases: usize },
 }
@@ -95,10 +96,9 @@ impl fmt::Display for ApplyError {
             ApplyError::Failed { command, error } => {
                 write!(f, "the command {command}, which fails here with '{error}',")
             }
-            ApplyError::Value { command, key, kind } => write!(
-                f,
-                "the command '{command}' for key \"{key}\" (its value is a {kind}, a type that does not exist here)"
-            ),
+            ApplyError::Value { command, key, missing } => {
+                write!(f, "the command '{command}' for key \"{key}\" (its value is {missing})")
+            }
             ApplyError::Database { db, databases } => {
                 write!(f, "a write to database {db} ('databases' is {databases} here)")
             }
@@ -119,7 +119,7 @@ pub(crate) fn decode(
     };
     let spec = command.spec;
     let action = match command.run {
-        _ if !spec.accepts(args.len()) => None,
+        _ if !spec.accepts(args.len()) && !newer_versions::is_move_replace(spec, args) => None,
         Run::Data(handler) if spec.flags.contains(Flags::WRITE) => {
             let translated = newer_versions::without_condition(spec, args);
             Some(Action::Write(Write { command, handler, translated }))

@@ -9,8 +9,8 @@
 //!   the keys arrive as writes.
 //! - Valkey 8 propagates `CLUSTER SETSLOT …`: see [`Action::SetSlot`].
 //!
-//! The data set's own commands accept the newer `BITOP` operations and `AGGREGATE COUNT` when they are
-//! propagated.
+//! The data set's own commands accept the newer `BITOP` operations, `AGGREGATE COUNT` and `MOVE … REPLACE`
+//! when they are propagated.
 
 use std::ops::RangeInclusive;
 
@@ -56,6 +56,12 @@ pub(super) fn without_condition(spec: &CommandSpec, args: Args<'_>) -> Option<Ar
     }
     let at = (3..args.len() - 1).find(|&index| is_any(args, index, &["IFEQ", "IFNE", "IFDEQ", "IFDNE"]))?;
     Some(ArgsBuf::from_parts(args.iter().take(at).chain(args.iter().skip(at + 2))))
+}
+
+/// True for Valkey 9.2's `MOVE key db REPLACE`, which has one argument more than the command table allows.
+#[cold]
+pub(super) fn is_move_replace(spec: &CommandSpec, args: Args<'_>) -> bool {
+    spec.name == "move" && args.len() == 4 && args.is(3, "REPLACE")
 }
 
 /// `TRIMSLOTS RANGES count first last …`

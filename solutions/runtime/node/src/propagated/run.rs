@@ -28,11 +28,11 @@ impl Write {
             Ctx { keyspace, db, now, expired, protocol, may_block: false, reply: &mut reply, effects };
         (self.handler)(&mut ctx, self.args(args));
         let Some(error) = reply.error else { return Ok(()) };
-        let missing = effects.missing;
+        let missing = effects.missing.take();
         effects.clear();
         Err(match missing {
-            Some(kind) => {
-                ApplyError::Value { command: show_bytes(args.name()), key: show_bytes(&args[1]), kind }
+            Some(missing) => {
+                ApplyError::Value { command: show_bytes(args.name()), key: show_bytes(&args[1]), missing }
             }
             None => ApplyError::failed(args, error),
         })

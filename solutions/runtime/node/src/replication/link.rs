@@ -140,20 +140,21 @@ impl Context<'_> {
         }
     }
 
-    /// Announces Valkey's version to the master if the last snapshot was truncated. Without a version, Valkey
-    /// 9 uses Redis 7.2's RDB format, and aborts at any value that this format lacks. With it, we receive the
-    /// unsupported key and can report it. Other masters reply with a harmless error.
+    /// Announces the highest possible version to the master if the last snapshot was truncated. Valkey 9 uses
+    /// the RDB format of the replica's version, by default Redis 7.2's, and aborts at any value that this
+    /// format lacks. In its newest format we receive that key, so we can halt and report it instead of asking
+    /// for snapshots for ever. Other masters reply with a harmless error.
     ///
     /// Valkey replicates `CLUSTER SETSLOT` only if a replica has announced version 8 or later.
     fn with_version(&self, mut command: ArgsBuf) -> ArgsBuf {
         let version = match &self.replication.upstream {
-            Some(upstream) if upstream.cut_short => b"9.0.0",
-            Some(upstream) if upstream.wants_set_slot => b"8.0.0",
+            Some(upstream) if upstream.cut_short => "255.255.255",
+            Some(upstream) if upstream.wants_set_slot => "8.0.0",
             _ => return command,
         };
         if command.as_args().is(0, "REPLCONF") && command.as_args().is(1, "capa") {
             command.push(b"version");
-            command.push(version);
+            command.push(version.as_bytes());
         }
         command
     }

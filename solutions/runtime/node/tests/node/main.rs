@@ -10,6 +10,7 @@ mod harness;
 mod http_peer;
 mod lints;
 mod log_lines;
+mod newer_masters;
 mod persistence;
 mod released_files;
 mod replication;

@@ -68,11 +68,12 @@ fn assert_halts(mut net: Network, commands: &[&str], reason: &str) {
 }
 
 /// Commands that fail on any data, each with the text that is logged.
-const UNSUPPORTED: [(&str, &str); 13] = [
+const UNSUPPORTED: [(&str, &str); 14] = [
     ("SET k new IFGT old", "(SET k new IFGT old), which fails here with 'ERR syntax error'"),
     ("BITOP NAND k a b", "'BITOP'"),
     ("EXPIRE missing 10 FUTURE", "Unsupported option FUTURE"),
     ("INCR n 5", "an unsupported form of the command 'INCR'"),
+    ("MOVE k 1 KEEP", "an unsupported form of the command 'MOVE'"),
     ("HSETEX h PXAT 99999999999999 FIELDS 1 f v", "'HSETEX'"),
     ("HSETEX h KEEPTTL FIELDS 2 f v", "'HSETEX'"),
     ("CLUSTER FLUSHEVERYTHING", "'CLUSTER'"),

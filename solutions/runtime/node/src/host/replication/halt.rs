@@ -60,6 +60,14 @@ impl Node {
 
 /// Would the master's next snapshot cause this error too? Other errors may come from one corrupt transfer.
 pub(super) fn is_permanent(error: &RdbError) -> bool {
-    use RdbErrorKind::{Database, UnknownOpcode, Unsupported, UnsupportedPart};
-    matches!(error.kind, UnknownOpcode(_) | Unsupported { .. } | UnsupportedPart(_) | Database(..))
+    use RdbErrorKind::{CompressedFile, Database, NewerPart, UnknownOpcode, Unsupported, UnsupportedPart};
+    matches!(
+        error.kind,
+        UnknownOpcode(_)
+            | Unsupported { .. }
+            | UnsupportedPart(_)
+            | NewerPart(_)
+            | CompressedFile(_)
+            | Database(..)
+    )
 }

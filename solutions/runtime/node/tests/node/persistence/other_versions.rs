@@ -117,8 +117,23 @@ fn unsupported_data_is_reported_with_its_location() {
     let halves = rdb(14, b"\xfa\x10cluster-asm-task\x04task\xfe\x00\x00\x01k\x01v");
     let process = Process::start(plain(), Disk::with(&[("dump.rdb", &halves)]));
     assert!(fatal_error(&process).contains("slots whose migration was not complete"), "{:#?}", process.log);
-    let process = Process::start(plain(), Disk::with(&[("dump.rdb", b"VALKEY080\xf3")]));
+    let halves = b"VALKEY080\xf3\x03job\x01\x00\x00\xff\0\0\0\0\0\0\0\0";
+    let process = Process::start(plain(), Disk::with(&[("dump.rdb", halves)]));
     assert!(fatal_error(&process).contains("slots whose migration was not complete"), "{:#?}", process.log);
+}
+
+#[test]
+fn a_compressed_file_is_refused_with_the_setting_to_change() {
+    let file = b"VCS\x01\x01\x00\x01\x04\x22\x4d\x18";
+    let names = b"file appendonly.aof.1.base.rdb seq 1 type b\n";
+    for (config, disk) in [
+        (plain(), Disk::with(&[("dump.rdb", file)])),
+        (append_only(), Disk::with(&[(MANIFEST, names), (BASE, file)])),
+    ] {
+        let process = Process::start(config, disk);
+        let text = fatal_error(&process);
+        assert!(text.contains("compressed with LZ4") && text.contains("rdbcompression yes"), "{text}");
+    }
 }
 
 #[test]
