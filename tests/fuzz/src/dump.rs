@@ -12,8 +12,8 @@ use crate::{bounded, rdb};
 /// Commands that read or change a value, one per line. Commands for another type just get `WRONGTYPE`.
 const COMMANDS: &str = include_str!("dump_commands.txt");
 
-/// The RDB version appended to a payload. It is that of Redis 8.8, which includes all older types.
-pub const VERSION: u16 = 14;
+/// The RDB version appended to a payload. It is that of Redis 8.12, which includes all older types.
+pub const VERSION: u16 = 17;
 
 /// Restores `data` as it is, and again with a valid version and checksum appended.
 ///

@@ -42,6 +42,9 @@
 //! tests. Those of `kit_snapshot` are fixtures of the crate `kit`. Those of `log` are excerpts from real
 //! servers' logs, some with added prefixes or actions of the reader. The rest are handwritten: unusual RESP,
 //! and RDB encodings that Redis 7.0 does not write (`older-*`, `newer-*`, `opcodes.rdb`).
+//!
+//! A seed must be valid, with two exceptions. One named `refused-*` holds data that the node cannot keep, and
+//! must be refused as such, not as corrupt. One named `finding-*` may be anything.
 
 pub mod aof;
 pub mod bus;
