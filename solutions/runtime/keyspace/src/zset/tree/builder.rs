@@ -6,8 +6,9 @@
 
 use super::{SearchKey, Tree};
 
-/// How many members are sorted and inserted together.
-const BATCH: usize = 32 * 1024;
+/// How many members are sorted and inserted together. Larger batches load faster, but block the node for
+/// longer. This many short members take about 2 MB in a snapshot, which Redis also loads without a break.
+const BATCH: usize = 128 * 1024;
 
 /// A [`Tree`] that is being loaded.
 pub(crate) struct TreeBuilder {
