@@ -31,9 +31,10 @@
 //! - **Newer types.** `ha-server` stops at a value of a [type that it does not have](#what-is-absent), and
 //!   names the key. These include hashes and sets whose elements expire, the arrays of Redis 8.8, keys that
 //!   `BLESS` protects, and the path hashes of Valkey 9.2. The message says "written by a newer server".
-//! - **Newer settings.** Some settings, all off by default, give ordinary data a form that `ha-server` refuses
-//!   in the same way. In Redis they are `hash-min-template-entries`, `hash-rdb-load-min-template-entries` and
-//!   `bitmap-default-roaring`. Valkey's `rdbcompression lz4` or `zstd` affects only files, not replicas.
+//! - **Newer settings.** Some settings, all off by default, give ordinary data a form that `ha-server`
+//!   refuses in the same way. In Redis they are `hash-min-template-entries`,
+//!   `hash-rdb-load-min-template-entries` and `bitmap-default-roaring`. Valkey's `rdbcompression lz4` or
+//!   `zstd` affects only files, not replicas.
 //! - **Newer commands.** `ha-server` has the commands of Redis 7.0. `CLUSTER MIGRATION` (Redis 8.4) and
 //!   `CLUSTER MIGRATESLOTS` (Valkey 9) move slots only between nodes that support them. An `ha-server`
 //!   replica follows its master through such a move.
@@ -41,9 +42,9 @@
 //!   that `ha-server` has, even with newer options (`SET … IFEQ`, `BITOP DIFF`, `AGGREGATE COUNT`,
 //!   `MOVE … REPLACE`), and so does loading an append-only file. Its own clients cannot use these options. At
 //!   any other write, such as `HEXPIRE` or `MSETEX`, it [halts](#what-a-replica-cannot-apply).
-//! - **`ZINTERSTORE` of an infinite score with weight 0.** Valkey 9.2 counts that product as 0 in every input,
-//!   and Redis and `ha-server` only in the smallest one. A replica computes the result itself, so behind such
-//!   a master it can store a different score, as an older Valkey replica does.
+//! - **`ZINTERSTORE` of an infinite score with weight 0.** Valkey 9.2 counts that product as 0 in every
+//!   input, and Redis and `ha-server` only in the smallest one. A replica computes the result itself, so
+//!   behind such a master it can store a different score, as an older Valkey replica does.
 //! - **`WAIT` after a read.** In Redis 7.0 and `ha-server`, `WAIT` also covers what the client has read. In
 //!   Redis 8 and Valkey 9 it covers the stream only up to the client's own last write.
 //! - **Several databases in a cluster** (Valkey 9). An `ha-server` cluster node has only database 0.

@@ -144,7 +144,8 @@ fn add_blob(
 }
 
 /// Adds `items`, in which a field is followed by its value, and a sorted set's member by its score. With
-/// `HASH_LISTPACK_EX` and `SET_LISTPACK_EX`, each element ends with an expiry. Returns false if that is not 0.
+/// `HASH_LISTPACK_EX` and `SET_LISTPACK_EX`, each element ends with an expiry. Returns false if that is
+/// not 0.
 fn add_all<'a>(
     to: &mut Collection,
     kind: u8,

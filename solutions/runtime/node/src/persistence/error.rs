@@ -88,12 +88,12 @@ pub(super) fn file_name(path: &str) -> &str {
 fn rdb_advice(error: &RdbError) -> &'static str {
     match error.kind {
         RdbErrorKind::Unsupported { .. } => {
-            ". Start the server that wrote this file, convert or delete the keys of that type, let it save, and \
-             start again"
+            ". Start the server that wrote this file, convert or delete the keys of that type, let it \
+             save, and start again"
         }
         RdbErrorKind::CompressedFile(_) => {
-            ". Start the server that wrote this file with 'rdbcompression yes', let it run SAVE (BGREWRITEAOF \
-             for an append-only file), and start again"
+            ". Start the server that wrote this file with 'rdbcompression yes', let it run SAVE \
+             (BGREWRITEAOF for an append-only file), and start again"
         }
         RdbErrorKind::UnsupportedPart(_) | RdbErrorKind::NewerPart(_) => {
             ". Start the server that wrote this file, remove that part, let it save, and start again"

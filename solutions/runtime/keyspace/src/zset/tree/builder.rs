@@ -1,8 +1,8 @@
 //! Builds a large sorted set from the members of a snapshot, which may be in any order.
 //!
-//! In a large tree, inserting at a random position misses the CPU's caches on most levels. So new members wait
-//! in a batch, and are inserted in sorted order: each one then follows nearly the same path as the one before.
-//! Sorting all members at the end would block the node for as long as the largest set takes.
+//! In a large tree, inserting at a random position misses the CPU's caches on most levels. So new members
+//! wait in a batch, and are inserted in sorted order: each one then follows nearly the same path as the one
+//! before. Sorting all members at the end would block the node for seconds if the set is huge.
 
 use super::{SearchKey, Tree};
 
