@@ -12,6 +12,7 @@ mod idle_clients;
 mod lints;
 mod log_lines;
 mod newer_configs;
+mod newer_masters;
 mod persistence;
 mod released_files;
 mod replication;
