@@ -152,3 +152,50 @@ fn no_key_expires_while_a_transaction_waits_for_its_migrate() {
         assert_eq!(replies[3], Frame::Integer(6), "{kind:?}");
     }
 }
+
+/// The command in a monitor's next line.
+fn next_shown(monitor: &mut Client) -> String {
+    let Frame::Simple(line) = monitor.next_reply().expect("a line") else { panic!("not a monitor's line") };
+    line.split('"').nth(1).expect("a command").to_owned()
+}
+
+#[test]
+fn a_monitor_sees_migrate_when_it_has_ended_and_exec_last() {
+    for kind in both() {
+        let node = Server::start(kind, &[]);
+        node.ok("SET a 1");
+        let mut target = FakeTarget::new();
+        let [mut mover, mut monitor] = [node.client(), node.client()];
+        monitor.ok("MONITOR");
+        mover.ok("MULTI");
+        assert_eq!(next_shown(&mut monitor), "MULTI", "{kind:?}");
+
+        queued(&mut mover, &[&format!("MIGRATE 127.0.0.1 {} a 0 60000 COPY", target.port()), "GET a"]);
+        mover.send(b"EXEC\r\n").expect("it is taken");
+        target.wait_for_key();
+        assert!(monitor.is_silent(), "{kind:?}");
+        target.take(2);
+        for command in ["MIGRATE", "GET", "EXEC"] {
+            assert_eq!(next_shown(&mut monitor), command, "{kind:?}");
+        }
+    }
+}
+
+#[test]
+#[cfg(unix)]
+fn a_second_sigint_does_not_wait_for_migrate() {
+    for kind in both() {
+        let mut node = Server::start(kind, &[]);
+        node.ok("SET a 1");
+        let mut target = FakeTarget::new();
+        let mut mover = node.client();
+        let migrate = format!("MIGRATE 127.0.0.1 {} a 0 600000\r\n", target.port());
+        mover.send(migrate.as_bytes()).expect("it is taken");
+        target.wait_for_key();
+
+        system::timeout::signal(node.pid(), "-INT");
+        node.wait_for_log("Received SIGINT scheduling shutdown...");
+        system::timeout::signal(node.pid(), "-INT");
+        assert_eq!(node.wait_for_exit().code(), Some(1), "{kind:?}");
+    }
+}

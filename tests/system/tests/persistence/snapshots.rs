@@ -174,3 +174,30 @@ fn a_snapshot_on_a_full_disk_leaves_no_temporary_file() {
         client.ok("SAVE");
     }
 }
+
+#[test]
+fn the_file_of_flushall_has_no_later_write_on_any_node_of_a_chain() {
+    for kind in both() {
+        let flags = ["--save", "3600 1"];
+        let master = Server::start(kind, &flags);
+        let replica = Server::start_replica(kind, &master, &flags);
+        let sub_replica = Server::start_replica(kind, &replica, &flags);
+        let nodes = [&master, &replica, &sub_replica];
+        for commands in [&["FLUSHALL", "SET later 1"][..], &["MULTI", "FLUSHALL", "SET later 1", "EXEC"]] {
+            master.ok("SET earlier 1");
+            sub_replica.wait_for_offset_of(&master);
+            for node in nodes {
+                node.ok("SAVE");
+            }
+
+            master.client().run_all(commands.iter().map(ToString::to_string));
+            sub_replica.wait_for_offset_of(&master);
+            for node in nodes {
+                assert_eq!(node.info("rdb_changes_since_last_save"), "1", "{kind:?}: {commands:?}");
+                let file = std::fs::read(node.dir().join("dump.rdb")).expect("a file");
+                let text = String::from_utf8_lossy(&file);
+                assert!(!text.contains("earlier") && !text.contains("later"), "{kind:?}: {commands:?}");
+            }
+        }
+    }
+}

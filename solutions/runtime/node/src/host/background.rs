@@ -112,7 +112,7 @@ impl Node {
     #[inline]
     pub(crate) fn run_background_work(&mut self) {
         self.background.closed = 0;
-        if self.background.due.is_some_and(|due| due <= self.now) && !self.is_blocked() {
+        if self.background.due.is_some_and(|due| due <= self.now) && !self.timers_are_suspended() {
             self.run_slice();
         }
     }

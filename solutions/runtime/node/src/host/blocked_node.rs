@@ -2,7 +2,11 @@
 //!
 //! These are `MIGRATE`, `SAVE`, `FLUSHALL` with save points, `CONFIG REWRITE`, `ACL LOAD`, `ACL SAVE`,
 //! `CLUSTER SAVECONFIG`, `DEBUG RELOAD`, `DEBUG LOADAOF`, and an operator's changes to a sentinel. Nothing
-//! else runs until such a command ends, so no write can come between its beginning and its end.
+//! else runs until such a command ends, and only then do monitors see it.
+//!
+//! `FLUSHALL` needs no result from the disk, so the rest of its transaction runs before the node blocks. Its
+//! file is encoded by then, and the [durability barrier](super::durability_barrier) holds all output from the
+//! `FLUSHALL` on, so no client can tell.
 //!
 //! Redis simply waits in a system call. The node does no I/O itself, so it returns to its driver, and defers
 //! every event that the command does not need:
@@ -47,14 +51,25 @@ pub(super) struct BlockedNode {
 struct Block {
     /// The client that sent the command; `None` for our master.
     client: Option<ConnId>,
-    /// The command and its start in microseconds, to be recorded in the statistics when it ends.
-    command: Option<(Call, ArgsBuf, u64)>,
+    /// The node waits for the file of a `FLUSHALL` that has already run.
+    is_for_flushall: bool,
+    command: Option<Unfinished>,
+    /// The `EXEC` of the command's transaction.
+    exec: Option<Unfinished>,
     /// The commands of its transaction that have not run yet.
     rest: Option<std::vec::IntoIter<ArgsBuf>>,
-    /// The client has turned replies off, or already has its reply in its output.
+    /// The client has turned replies off.
     mute: bool,
     /// The reply, once the command has ended.
     reply: Option<BytesMut>,
+}
+
+/// A command that is counted in the statistics, and shown to the monitors, when it ends.
+struct Unfinished {
+    call: Call,
+    args: ArgsBuf,
+    /// In microseconds.
+    started_at: u64,
 }
 
 /// An event that is deferred while the node is blocked.
@@ -64,7 +79,8 @@ pub(super) enum Event {
     ConnectFailed(ConnId, ConnectError, Box<str>),
     EndOfInput(ConnId),
     Closed(ConnId),
-    Terminate(Box<str>),
+    /// A signal has scheduled a shutdown.
+    Signal,
     /// Our master's snapshot is on disk, so its stream may be applied.
     SyncFileDone,
     Tick,
@@ -77,11 +93,17 @@ impl BlockedNode {
         self.block.as_ref().is_some_and(|block| block.client == Some(id))
     }
 
-    /// If this command has just blocked the node, keeps it until its duration is known, and returns true.
+    /// If this command, or one in this `EXEC`, has just blocked the node, keeps it until it ends, and returns
+    /// true.
     #[inline]
     pub(super) fn keep_command(&mut self, call: Call, args: Args<'_>, started_at: u64) -> bool {
-        let block = self.block.as_mut().filter(|block| block.command.is_none());
-        block.map(|block| block.command = Some((call, args.to_buf(), started_at))).is_some()
+        let Some(block) = &mut self.block else { return false };
+        let slot = if call.spec.name == "exec" { &mut block.exec } else { &mut block.command };
+        if slot.is_some() {
+            return false;
+        }
+        *slot = Some(Unfinished { call, args: args.to_buf(), started_at });
+        true
     }
 
     /// Keeps the rest of the transaction whose command has just blocked the node.
@@ -120,13 +142,25 @@ impl Node {
         conn.deferred = true;
     }
 
-    /// Like `block_node`, after a command that has written its reply. The reply is not sent before the end.
-    pub(super) fn block_node_after(&mut self, conn: Option<&mut Conn>) {
+    /// Blocks the node if the file of a `FLUSHALL` is being saved. `conn` is `None` for our master.
+    #[inline]
+    pub(super) fn block_for_flushall(&mut self, conn: Option<&mut Conn>) {
+        if self.persistence.pending_flushall().is_none() || self.is_blocked() {
+            return;
+        }
         let client = conn.map(|conn| {
             conn.deferred = true;
             conn.id
         });
-        self.blocked.block = Some(Box::new(Block { client, mute: true, ..Block::default() }));
+        self.blocked.block = Some(Box::new(Block { client, is_for_flushall: true, ..Block::default() }));
+    }
+
+    /// Ends the block of a `FLUSHALL`, but not that of a later command in its transaction, such as `MIGRATE`.
+    pub(super) fn unblock_after_flushall(&mut self) {
+        if self.blocked.block.as_ref().is_some_and(|block| block.is_for_flushall) {
+            // The reply is in the client's output already.
+            self.unblock_node_with(BytesMut::new());
+        }
     }
 
     /// Ends the blocking command with `+OK` or an error. The node resumes at the end of the current event.
@@ -143,14 +177,18 @@ impl Node {
         }
     }
 
-    /// If the blocking command has ended, replies to it, and runs the rest of its transaction.
+    /// If the blocking command has ended, replies to it, and runs the rest of its transaction or of our
+    /// master's stream.
     #[inline]
     pub(super) fn end_block(&mut self) -> bool {
         let Some(block) = self.blocked.block.take_if(|block| block.reply.is_some()) else { return false };
         self.blocked.ended += 1;
         // The connection still exists even if its peer has closed it, because close events are deferred too.
         let client = block.client;
-        client.and_then(|id| self.with_conn(id, |node, conn| node.resume_client(conn, *block)));
+        match client {
+            Some(id) => _ = self.with_conn(id, |node, conn| node.resume_client(conn, *block)),
+            None => self.apply_stream(&[]),
+        }
         if !self.is_blocked() {
             self.queue_next_turn(client);
         }
@@ -161,9 +199,8 @@ impl Node {
     fn resume_client(&mut self, conn: &mut Conn, block: Block) {
         let begin = conn.out.len();
         conn.out.extend_from_slice(&block.reply.unwrap_or_default());
-        if let Some((call, command, started_at)) = block.command {
-            let took = self.resource_usage.lap(started_at);
-            self.record_command(conn, call, command.as_args(), begin, took);
+        if let Some(command) = block.command {
+            self.finish_command(conn, &command, begin);
         }
         if let Some(rest) = block.rest {
             self.run_queue(conn, rest);
@@ -171,10 +208,27 @@ impl Node {
         if block.mute {
             conn.out.truncate(begin);
         }
-        match &mut self.blocked.block {
-            Some(again) => again.mute = block.mute,
-            None => self.after_command(conn),
+
+        // Another command of the transaction has blocked the node.
+        if let Some(again) = &mut self.blocked.block {
+            again.mute = block.mute;
+            again.exec = block.exec;
+            return;
         }
+
+        if let Some(exec) = block.exec {
+            // An error among its replies does not make `EXEC` fail, so none of them is passed as its reply.
+            self.finish_command(conn, &exec, conn.out.len());
+        }
+        self.after_command(conn);
+    }
+
+    /// Counts a command that has ended, and shows it to the monitors. `begin` is its reply's index in the
+    /// output.
+    fn finish_command(&mut self, conn: &mut Conn, command: &Unfinished, begin: usize) {
+        let took = self.resource_usage.lap(command.started_at);
+        self.record_command(conn, command.call, command.args.as_args(), begin, took);
+        self.show_to_monitors(conn, command.call.spec, command.args.as_args());
     }
 
     /// Queues the timers, and then the client's remaining input, behind the events of all other connections.
@@ -209,7 +263,10 @@ impl Node {
                     self.end_event();
                 }
                 Event::Closed(id) => self.closed(now, id),
-                Event::Terminate(signal) => self.terminate(now, &signal),
+                Event::Signal => {
+                    self.handle_signal();
+                    self.end_event();
+                }
                 Event::SyncFileDone => self.in_replication(|context| context.start_stream()),
                 Event::Tick => {
                     self.tick(now);

@@ -92,7 +92,9 @@ impl Node {
         }
 
         let mut input = std::mem::take(&mut conn.input);
-        if conn.waits() || self.persistence.is_exiting() {
+        // No command may follow the final save. If that save fails, the client is resumed.
+        conn.postponed |= self.persistence.is_exiting();
+        if conn.waits() {
             input.pending.extend(data);
         } else if input.pending.is_empty() {
             // The usual case: complete commands are executed directly from the driver's buffer.
@@ -224,7 +226,7 @@ impl Node {
         let has_resumed = self.end_block();
         self.run_background_work();
         self.publish_events(None);
-        self.save_after_flushall(None);
+        self.block_for_flushall(None);
         self.enforce_clients_limit();
         if self.cluster.is_some() {
             self.settle_cluster();

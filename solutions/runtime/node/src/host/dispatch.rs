@@ -8,7 +8,6 @@ use crate::host::commands::HANDLERS;
 use crate::host::conn::{Conn, Input, Replies};
 use crate::host::http::is_http;
 use crate::host::latency_monitor::LatencyEvent;
-use crate::host::monitor::is_monitored;
 use crate::host::pubsub::subscriber_error;
 use crate::layers::one_replica::{CommandFlags, NodeState, Refusal, expired_key, may_run};
 use crate::layers::wire::Limits;
@@ -119,7 +118,7 @@ impl Node {
 
         // Blocked clients are served now, or the next command could take the element that they waited for.
         self.serve_waiting();
-        self.save_after_flushall(Some(conn));
+        self.block_for_flushall(Some(conn));
     }
 
     /// Updates a connection after its command was run, queued or refused. `begin` is the reply's index in the
@@ -190,8 +189,9 @@ impl Node {
     /// Runs one command that has been admitted, counts it, and shows it to the monitors.
     pub(crate) fn run(&mut self, conn: &mut Conn, call: Call, args: Args<'_>, may_block: bool) {
         self.run_unmonitored(conn, call, args, may_block);
-        if !self.diagnostics.monitors.is_empty() && is_monitored(call.spec) {
-            self.show_to_monitors(conn, call.spec.name, args);
+        // A command that has blocked the node is shown when it ends.
+        if !self.diagnostics.monitors.is_empty() && !self.blocked.is_blocked_by(conn.id) {
+            self.show_to_monitors(conn, call.spec, args);
         }
     }
 

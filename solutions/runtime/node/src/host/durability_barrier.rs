@@ -33,6 +33,9 @@ pub(crate) enum Record {
     NodesOnDisk,
     /// A sentinel's configuration file after `fsync`.
     Sentinel,
+    /// The RDB file that `FLUSHALL` saves. Changes are numbered by their `FileId`. A failed save releases the
+    /// output too, because Redis ignores that failure.
+    Flushall,
 }
 
 /// A numbered change to a record. When it is durable, so are all earlier changes.
@@ -42,7 +45,7 @@ pub(crate) struct Change(pub(crate) Record, pub(crate) u64);
 /// The last durable change of each record, and the output that waits for later changes.
 #[derive(Default)]
 pub(crate) struct Barrier {
-    durable: [u64; 4],
+    durable: [u64; 5],
     /// Connections with held output.
     held: BTreeSet<ConnId>,
     answers: Vec<Answer>,
@@ -131,6 +134,11 @@ impl Node {
             let taken_over = self.cluster.as_ref().map_or(0, |cluster| cluster.taken_over());
             self.barrier.hold_from(conn, from, Change(Record::NodesOnDisk, taken_over));
         }
+        if end > from
+            && let Some(file) = self.persistence.pending_flushall()
+        {
+            self.barrier.hold_from(conn, from, Change(Record::Flushall, file.0));
+        }
     }
 
     /// Is some of this connection's output waiting to become durable? If so, more output will follow.
@@ -211,8 +219,8 @@ mod tests {
     struct Model {
         /// For each byte of output, the changes that it depends on.
         output: Vec<Vec<Change>>,
-        made: [u64; 4],
-        durable: [u64; 4],
+        made: [u64; 5],
+        durable: [u64; 5],
         holds: Vec<(u64, Change)>,
         sent: usize,
     }

@@ -22,9 +22,12 @@ pub(crate) fn monitor(monitors: &mut BTreeSet<ConnId>, conn: &mut Conn) {
 }
 
 impl Node {
-    /// Sends an executed command to all monitors. `name` is its original name, even if it was renamed.
-    pub(crate) fn show_to_monitors(&mut self, conn: &mut Conn, name: &str, args: Args<'_>) {
-        let line = monitor_line(self.now, conn.db, &conn.addr, name, args);
+    /// Sends an executed command to all monitors, unless it is one that `MONITOR` hides.
+    pub(crate) fn show_to_monitors(&mut self, conn: &mut Conn, spec: &CommandSpec, args: Args<'_>) {
+        if !is_monitored(spec) {
+            return;
+        }
+        let line = monitor_line(self.now, conn.db, &conn.addr, spec.name, args);
         if self.diagnostics.monitors.contains(&conn.id) {
             conn.out.extend_from_slice(line.as_bytes());
         }

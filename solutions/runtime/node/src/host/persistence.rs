@@ -7,7 +7,6 @@ use crate::host::Node;
 use crate::host::blocked_node::Event;
 use crate::host::conn::Conn;
 use crate::host::durability_barrier::{Change, Record};
-use crate::host::shutdown::NO_SHUTDOWN;
 use crate::layers::safeguards::sentinel::RESTART_WINDOW;
 use crate::persistence::{Context, HostState, Output};
 use crate::replication::Saved;
@@ -57,8 +56,14 @@ impl Node {
             Output::Log(level, text) => self.log(level, text),
             Output::Effect(effect) => self.ask(effect),
             Output::ReplaceFile(file, path, bytes) => self.replace_file(file, &path, bytes),
-            Output::ExitRefused(client) => self.answer_waiting(client, |reply| reply.error(NO_SHUTDOWN)),
+            Output::ExitRefused(clients) => self.cancel_shutdown(clients),
             Output::Unblock(result) => self.unblock_node(result),
+            Output::FlushallSaveEnded(file) => {
+                self.mark_durable(Change(Record::Flushall, file.0));
+                if self.persistence.pending_flushall().is_none() {
+                    self.unblock_after_flushall();
+                }
+            }
             Output::Durable(position) => self.mark_durable(Change(Record::AppendOnly, position)),
 
             // Redis does not fork for a save that blocks it.
@@ -98,15 +103,11 @@ impl Node {
         }
     }
 
-    /// Saves the RDB file if a `FLUSHALL` of this client, or else of our master, calls for that.
-    #[inline]
-    pub(super) fn save_after_flushall(&mut self, conn: Option<&mut Conn>) {
-        if self.persistence.emptied_now && !self.is_blocked() {
-            self.persistence.emptied_now = false;
-            if self.in_persistence(|context| context.save_emptied()) {
-                self.block_node_after(conn);
-            }
-        }
+    /// Saves the RDB file, if there are save points, right after a `FLUSHALL` was run and propagated. From
+    /// here on, new output is held until the file is durable.
+    #[cold]
+    pub(super) fn save_at_flushall(&mut self) {
+        self.in_persistence(|context| context.save_emptied());
     }
 
     /// Can the snapshot in progress take a step now?

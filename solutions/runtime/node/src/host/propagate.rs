@@ -66,6 +66,13 @@ impl Node {
         }
         self.note_changes(conn.db);
 
+        // The stream is held during the save after `FLUSHALL`. Earlier writes are being acknowledged, so the
+        // replicas get them first.
+        let is_flushall = self.propagation.effects.emptied;
+        if is_flushall {
+            self.in_replication(|context| context.feed_now());
+        }
+
         // Even a read may have deleted expired keys. Replicas do not expire keys, so they need those `DEL`s.
         let effects = &self.propagation.effects;
         let has_changes =
@@ -80,6 +87,9 @@ impl Node {
         }
 
         self.propagation.effects.clear();
+        if is_flushall {
+            self.save_at_flushall();
+        }
     }
 
     /// Tracks what a client has changed on a writable replica.
@@ -97,7 +107,6 @@ impl Node {
     #[inline]
     pub(super) fn note_changes(&mut self, db: usize) {
         self.persistence.changes += self.propagation.effects.dirty;
-        self.persistence.emptied_now |= self.propagation.effects.emptied;
         if self.keyspace.db(db).has_leftovers() {
             self.schedule_background_work();
         }

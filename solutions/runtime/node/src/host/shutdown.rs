@@ -2,6 +2,10 @@
 //!
 //! Writes are paused so that the replicas can catch up. The wait ends when all replicas have caught up, or
 //! after `shutdown-timeout`.
+//!
+//! As in Redis, a signal only schedules the shutdown, so a command that blocks the node ends first. Further
+//! signals change nothing, except that `SIGINT` then makes the process exit at once, without a save.
+//! `DEBUG SLEEP` stalls the driver itself, so signals wait for its end. In Redis, a signal ends the sleep.
 
 use core_types::{Args, Millis, Reply};
 
@@ -10,7 +14,7 @@ use crate::effect::ConnId;
 use crate::host::Node;
 use crate::host::conn::Conn;
 
-pub(super) const NO_SHUTDOWN: &str = "ERR Errors trying to SHUTDOWN. Check logs.";
+const NO_SHUTDOWN: &str = "ERR Errors trying to SHUTDOWN. Check logs.";
 
 /// The state of a requested shutdown that cannot proceed yet.
 #[derive(Default)]
@@ -18,6 +22,7 @@ pub(super) struct Shutdown {
     for_replicas: Option<Request>,
     /// `DEBUG PAUSE-CRON` is active, so `signal` stays pending.
     cron_paused: bool,
+    /// The last signal, until its shutdown fails or is aborted.
     signal: Option<String>,
 }
 
@@ -41,15 +46,15 @@ impl Node {
     /// The process has received `signal`, which is `SIGTERM` or `SIGINT`.
     pub fn terminate(&mut self, now: Millis, signal: &str) {
         self.now = now;
-        if self.is_blocked() {
-            return self.defer(Event::Terminate(signal.into()));
-        }
-        // A second Ctrl-C means: do not wait for replicas or for the last save.
-        if signal == "SIGINT" && self.is_leaving() {
+
+        // A second Ctrl-C means: do not wait for a blocking command, for replicas or for the last save. The
+        // first one after `SHUTDOWN` does not count, so it cannot cost the unsaved writes.
+        if signal == "SIGINT" && self.process.shutdown.signal.is_some() {
             self.warn("You insist... exiting now.");
-            self.in_persistence(|context| context.exit_unsaved());
-            return self.end_event();
+            self.in_persistence(|context| context.discard_snapshots());
+            return self.crash(1);
         }
+
         self.warn(format!("Received {signal} scheduling shutdown..."));
         self.process.shutdown.signal = Some(signal.to_owned());
         self.handle_signal();
@@ -68,11 +73,18 @@ impl Node {
         self.handle_signal();
     }
 
-    fn handle_signal(&mut self) {
-        let Some(signal) = self.process.shutdown.signal.take_if(|_| !self.process.shutdown.cron_paused)
-        else {
+    /// Starts the shutdown that a signal has scheduled, if it can start now.
+    pub(super) fn handle_signal(&mut self) {
+        // A running shutdown keeps its options, and its final save does not start again.
+        if self.process.shutdown.cron_paused || self.is_leaving() {
             return;
-        };
+        }
+        // As at startup, a signal ends the load of `DEBUG RELOAD` or `DEBUG LOADAOF`.
+        if self.is_blocked() && !self.is_loading() {
+            return self.defer(Event::Signal);
+        }
+
+        let Some(signal) = &self.process.shutdown.signal else { return };
         let wanted = match signal.as_str() {
             "SIGINT" => self.config.shutdown_on_sigint,
             _ => self.config.shutdown_on_sigterm,
@@ -114,8 +126,6 @@ impl Node {
         if let Some(request) = self.process.shutdown.for_replicas.take_if(is_over) {
             self.in_replication(|context| context.report_lagging_replicas());
             self.shut_down_with(request.save, request.force, request.clients);
-            // If the shutdown failed, the node keeps serving.
-            self.release_postponed();
         }
     }
 
@@ -135,11 +145,17 @@ impl Node {
         }
         self.notice("Shutdown manually aborted.");
         let Some(request) = request else { return true };
-        for client in request.clients {
+        self.cancel_shutdown(request.clients);
+        true
+    }
+
+    /// Ends a shutdown that has failed or was aborted. `clients` have sent `SHUTDOWN`, and get an error.
+    pub(super) fn cancel_shutdown(&mut self, clients: Vec<ConnId>) {
+        self.process.shutdown.signal = None;
+        for client in clients {
             self.answer_waiting(client, |reply| reply.error(NO_SHUTDOWN));
         }
         self.release_postponed();
-        true
     }
 }
 

@@ -43,7 +43,7 @@ impl Node {
     /// Runs the timers that are due. Extra calls are harmless.
     pub fn tick(&mut self, now: Millis) {
         self.now = now;
-        if self.is_blocked() {
+        if self.timers_are_suspended() {
             // All other timers catch up at the first tick afterwards.
             self.advance_job();
             self.close_migrate_sockets(self.migrations.timed_out(now), Ended::TimedOut);
@@ -78,6 +78,14 @@ impl Node {
         self.end_event();
     }
 
+    /// Periodic work stops for a blocking command, and for the final save. During that save, a `PING` or the
+    /// `DEL` of an expired key could take the replicas past the file's offset, so the restart would cost a
+    /// full synchronisation.
+    #[inline]
+    pub(super) fn timers_are_suspended(&self) -> bool {
+        self.is_blocked() || self.persistence.is_exiting()
+    }
+
     /// The tick of a sentinel. It has no data, so there is nothing to expire, save or replicate.
     fn tick_as_sentinel(&mut self) {
         let (cron, second) = self.timers.take_due(self.now);
@@ -101,8 +109,8 @@ impl Node {
         if self.job_is_ready() {
             return Some(self.now);
         }
-        if self.is_blocked() {
-            // `rdb-key-save-delay` may hold back a `SAVE`, so look at it as often as usual.
+        if self.timers_are_suspended() {
+            // `rdb-key-save-delay` may hold back a save, so look at it as often as usual.
             let cron = Millis((self.now.0 / CRON.0 + 1) * CRON.0);
             return Some(self.migrations.deadline().map_or(cron, |deadline| deadline.min(cron)));
         }

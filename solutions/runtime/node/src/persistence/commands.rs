@@ -2,6 +2,7 @@
 
 use keyspace::ErrorReply;
 
+use super::ForegroundSave;
 use super::machine::Context;
 use super::snapshot_job::Purpose;
 
@@ -24,10 +25,11 @@ impl Context<'_> {
 
     /// `SAVE`. Unless it is rejected, the node must block until the save ends.
     pub(crate) fn save(&mut self) -> Result<(), ErrorReply> {
-        if self.child() == Some(Child::Rdb) {
-            return Err(IN_PROGRESS.into());
+        match self.child() {
+            Some(Child::Rdb) => return Err(IN_PROGRESS.into()),
+            Some(Child::Aof) => self.persistence.foreground = Some(ForegroundSave::WaitingForRewrite),
+            None => self.begin_foreground_save(ForegroundSave::Save),
         }
-        self.begin_foreground_save();
         Ok(())
     }
 

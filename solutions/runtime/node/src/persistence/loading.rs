@@ -87,11 +87,6 @@ impl Loading {
         (!self.failed).then_some(self.file)
     }
 
-    /// The file that `DEBUG RELOAD` writes before it reads it back.
-    pub(super) fn saving(&self) -> Option<FileId> {
-        self.reload.as_ref()?.saving
-    }
-
     /// Takes the loader of the RDB file that is being read.
     pub(super) fn take_loader(&mut self) -> Option<Box<rdb::Loader>> {
         match std::mem::replace(&mut self.stage, Stage::Part) {
@@ -135,11 +130,11 @@ impl Context<'_> {
     }
 
     /// Starts loading the RDB file on a running node.
-    pub(super) fn begin_loading_rdb(&mut self, name: String, reload: Reload) {
+    pub(super) fn begin_loading_rdb(&mut self, reload: Reload) {
         let loader = self.loader();
         let mut loading = Box::new(Loading::new(self.now, Stage::Rdb(Box::new(loader))));
         loading.reload = Some(reload);
-        self.read_next(&mut loading, name);
+        self.read_next(&mut loading, self.config.dbfilename.clone());
         self.persistence.loading = Some(loading);
     }
 
@@ -168,11 +163,18 @@ impl Context<'_> {
         }
     }
 
-    fn load_aof_again(&mut self) {
-        let Some(mut loading) = self.persistence.loading.take() else { return };
+    /// Deletes the data before it is loaded again. A blocked node frees nothing in the background, so the
+    /// memory is freed here, or both copies would need it at once.
+    pub(super) fn free_data(&mut self) {
         self.keyspace.flush_all();
         self.keyspace.libraries.clear();
+        while self.keyspace.free_some(usize::MAX) > 0 {}
         self.emit(Output::DataReplaced);
+    }
+
+    fn load_aof_again(&mut self) {
+        let Some(mut loading) = self.persistence.loading.take() else { return };
+        self.free_data();
         loading.stage = Stage::Manifest(Vec::new());
         self.read_next(&mut loading, self.manifest_path());
         self.persistence.loading = Some(loading);

@@ -41,10 +41,12 @@ pub(crate) enum Output {
     Effect(Effect),
     /// Replace the small file at this path atomically.
     ReplaceFile(FileId, String, Bytes),
-    /// The shutdown that this client has requested has failed.
-    ExitRefused(ConnId),
+    /// The shutdown has failed. These clients have sent `SHUTDOWN`.
+    ExitRefused(Vec<ConnId>),
     /// The command that blocks the node has ended.
     Unblock(Result<(), &'static str>),
+    /// The file that a `FLUSHALL` has written is durable, or has failed.
+    FlushallSaveEnded(FileId),
     /// The append-only file is durable up to this position.
     Durable(u64),
 

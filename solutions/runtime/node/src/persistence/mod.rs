@@ -15,9 +15,11 @@
 //! - A temporary file gets a random suffix if its name is taken. Redis overwrites the other file.
 //! - On Unix, a file that is replaced keeps its mode, and a new part of the AOF gets the manifest's. Redis
 //!   derives the mode from the umask.
-//! - With save points, `FLUSHALL` blocks the node until the RDB file is saved, as in Redis. But the save
-//!   follows the rest of its transaction, or the commands that arrived from the master together with it, so
-//!   the file can hold their keys. Redis saves an empty file, with the offset from before the `FLUSHALL`.
+//! - `SAVE` during a rewrite of the AOF first finishes the rewrite, so it blocks the node for longer. Redis
+//!   writes both files at the same time.
+//! - The file that `FLUSHALL` saves has the replication offset after the command, or none inside a
+//!   transaction. Redis saves the offset before the command. So if a Redis master restarts from that file, a
+//!   replica that has missed only the `FLUSHALL` continues, and keeps the deleted keys.
 //! - If the AOF's manifest is lost, new parts get higher numbers than the old ones. Redis reuses their names.
 //! - A torn last command is truncated however many zeros follow it. Redis accepts only some such files.
 //! - Clients are accepted once loading is complete, or has found data and has lasted 100 ms. Redis accepts
@@ -32,6 +34,7 @@ mod aof_tail;
 mod aof_write_results;
 mod commands;
 mod error;
+mod flushall;
 mod info;
 mod loading;
 mod machine;
@@ -44,6 +47,7 @@ use core_types::Millis;
 
 use crate::effect::{ConnId, FileEvent, FileId};
 use aof::Aof;
+use flushall::FlushallSave;
 use loading::Loading;
 pub(crate) use machine::{Context, HostState, Output};
 use snapshot_job::SnapshotJob;
@@ -69,8 +73,10 @@ pub(crate) struct Persistence {
     pub(crate) changes: u64,
     /// `BGSAVE SCHEDULE` waits for the snapshot in progress.
     save_scheduled: bool,
-    /// The file that `SAVE` or `FLUSHALL` writes while the node is blocked.
-    pub(crate) foreground: Option<FileId>,
+    /// The save for which the node is blocked.
+    pub(crate) foreground: Option<ForegroundSave>,
+    /// Oldest first. There are several if a transaction has more than one `FLUSHALL`.
+    flushall_saves: Vec<FlushallSave>,
     /// The process exits when its final file is durable.
     exiting: Option<Exit>,
     /// The time of the last successful save, or of the start.
@@ -80,8 +86,6 @@ pub(crate) struct Persistence {
     last_failed: bool,
     last_duration: Option<Millis>,
     saves: u64,
-    /// `FLUSHALL` has run. The RDB file is saved once the command has been propagated.
-    pub(crate) emptied_now: bool,
     /// The numbers of keys loaded and of keys expired in the last RDB load.
     last_load: (u64, u64),
     /// A command of the append-only file has been loaded.
@@ -94,6 +98,18 @@ pub(crate) struct Persistence {
     dirty_at_save: u64,
     /// The requests that the host has not taken yet.
     pub(crate) outputs: Vec<Output>,
+}
+
+/// A save that blocks the node. Like a background save it runs in steps, and waits for the disk, so the file
+/// is never in memory as a whole.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ForegroundSave {
+    /// `SAVE`, which has not begun because there is only one snapshot at a time.
+    WaitingForRewrite,
+    /// `SAVE`.
+    Save,
+    /// `DEBUG RELOAD`, which then loads the file. With `merge`, it keeps the existing keys.
+    Reload { merge: bool },
 }
 
 /// A shutdown that is in progress.
@@ -148,14 +164,15 @@ impl Context<'_> {
     pub(crate) fn file_event(&mut self, file: FileId, event: FileEvent<'_>) {
         if self.persistence.loading.as_ref().is_some_and(|loading| loading.file() == Some(file)) {
             self.loading_event(event);
-        } else if self.persistence.loading.as_ref().is_some_and(|loading| loading.saving() == Some(file)) {
-            self.reload_saved(&event);
         } else if self.persistence.job.as_ref().is_some_and(|job| job.file() == Some(file)) {
             self.job_event(event);
-        } else if self.persistence.foreground == Some(file) {
-            self.foreground_event(&event);
-        } else if !self.replica_rdb_event(file, &event) {
+        } else if !self.flushall_event(file, &event) && !self.replica_rdb_event(file, &event) {
             self.aof_event(file, event);
+        }
+
+        let is_waiting = self.persistence.foreground == Some(ForegroundSave::WaitingForRewrite);
+        if is_waiting && self.persistence.job.is_none() {
+            self.begin_foreground_save(ForegroundSave::Save);
         }
     }
 

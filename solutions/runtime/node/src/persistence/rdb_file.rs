@@ -1,13 +1,15 @@
-//! Saving `dump.rdb`: on request, at save points, after `FLUSHALL` and at shutdown.
+//! Saving `dump.rdb`: on request, at save points and at shutdown.
+//!
+//! `FLUSHALL` has [its own save](super::flushall).
 
 use core_types::Millis;
-use keyspace::{ErrorReply, rdb};
+use keyspace::ErrorReply;
 
 use super::machine::{Context, Output};
 use super::snapshot_job::{Purpose, SnapshotJob};
-use super::{Exit, Persistence};
+use super::{Exit, ForegroundSave, Persistence};
 use crate::config::Config;
-use crate::effect::{ConnId, Effect, FileEvent, FileId};
+use crate::effect::ConnId;
 
 /// How long save points are suspended after a failed save (`CONFIG_BGSAVE_RETRY_DELAY`).
 const RETRY: Millis = Millis(5000);
@@ -48,19 +50,17 @@ impl Context<'_> {
 
     /// Handles the success or failure of a save.
     pub(super) fn save_ended(&mut self, job: Option<&SnapshotJob>, outcome: Result<(), ()>) {
-        if self.persistence.foreground.is_some() {
-            return self.foreground_save_ended(outcome);
+        if let Some(save) = self.persistence.foreground.take() {
+            return self.foreground_save_ended(save, outcome);
         }
         // A failed final save is reported to the `SHUTDOWN` client, and does not block later writes.
         if self.persistence.exiting.is_none() {
             self.persistence.last_failed = outcome.is_err();
         }
         if let (Some(job), Ok(())) = (job, outcome) {
-            self.persistence.dirty_at_save = job.dirty;
-            self.persistence.last_save = self.now;
             self.persistence.last_duration = Some(self.now.since(job.started));
             self.persistence.saves += 1;
-            self.notice("DB saved on disk");
+            self.record_save(job.dirty);
             self.notice("Background saving terminated with success");
         } else {
             self.warn("Background saving error");
@@ -68,6 +68,14 @@ impl Context<'_> {
         if self.persistence.exiting.is_some() {
             self.exit_after(outcome);
         }
+    }
+
+    /// Records that the RDB file now holds the first `changes` changes to the data set.
+    pub(super) fn record_save(&mut self, changes: u64) {
+        self.persistence.dirty_at_save = changes;
+        self.persistence.last_save = self.now;
+        self.persistence.last_failed = false;
+        self.notice("DB saved on disk");
     }
 
     pub(super) fn check_save_points(&mut self) {
@@ -81,64 +89,25 @@ impl Context<'_> {
         }
     }
 
-    /// Handles `FLUSHALL`, which makes a running save of the old data useless. With save points, the file is
-    /// saved now, so that the deleted keys do not return after a restart. Returns true if the node must
-    /// block.
-    pub(crate) fn save_emptied(&mut self) -> bool {
-        if self.persistence.is_exiting() {
-            return false;
-        }
-        if self.persistence.writes(Purpose::Save) {
-            self.abandon_job();
-        }
-        let must_save = self.persistence.has_files && !self.config.save.is_empty();
-        if must_save {
-            self.begin_foreground_save();
-        }
-        must_save
+    /// Starts a save that blocks the node. No other snapshot may be in progress.
+    pub(super) fn begin_foreground_save(&mut self, save: ForegroundSave) {
+        self.persistence.foreground = Some(save);
+        self.begin_save_job();
     }
 
-    /// Starts a save that blocks the node. Only one snapshot can be written in steps, so if another is in
-    /// progress, this one is serialized at once.
-    pub(super) fn begin_foreground_save(&mut self) {
-        self.persistence.foreground = if self.persistence.job.is_some() {
-            Some(self.write_rdb_at_once())
+    fn foreground_save_ended(&mut self, save: ForegroundSave, outcome: Result<(), ()>) {
+        // As in Redis, only a failed background save makes the node refuse writes.
+        if outcome.is_err() {
+            return self.emit(Output::Unblock(Err("ERR")));
+        }
+
+        self.record_save(self.persistence.changes);
+        if let ForegroundSave::Reload { merge } = save {
+            self.reload_saved_file(merge);
         } else {
-            self.begin_save_job();
-            self.persistence.job.as_ref().and_then(|job| job.file())
-        };
-    }
-
-    /// Serializes the data set in one step, and replaces the RDB file with it.
-    pub(super) fn write_rdb_at_once(&mut self) -> FileId {
-        let mut bytes = Vec::new();
-        rdb::save(self.keyspace, &self.aux(false), &mut bytes);
-        self.replace_file(self.config.dbfilename.clone(), bytes.into())
-    }
-
-    /// Handles an event of a foreground save that was serialized at once.
-    pub(super) fn foreground_event(&mut self, event: &FileEvent<'_>) {
-        match event {
-            FileEvent::Committed => self.foreground_save_ended(Ok(())),
-            FileEvent::Failed(why) => {
-                self.log_save_error(Purpose::Save, why);
-                self.foreground_save_ended(Err(()));
-            }
-            _ => {}
-        }
-    }
-
-    /// As in Redis, only a failed background save makes the node refuse writes.
-    fn foreground_save_ended(&mut self, outcome: Result<(), ()>) {
-        self.persistence.foreground = None;
-        if outcome.is_ok() {
-            self.persistence.dirty_at_save = self.persistence.changes;
-            self.persistence.last_save = self.now;
-            self.persistence.last_failed = false;
             self.persistence.saves += 1;
-            self.notice("DB saved on disk");
+            self.emit(Output::Unblock(Ok(())));
         }
-        self.emit(Output::Unblock(outcome.map_err(|()| "ERR")));
     }
 
     /// May the process exit without `FORCE`? Not before the first AOF base is complete, because until then no
@@ -178,25 +147,23 @@ impl Context<'_> {
         if save.unwrap_or(!self.config.save.is_empty()) {
             self.notice("Saving the final RDB snapshot before exiting.");
             self.begin_save_job();
-            // `rdb-key-save-delay` slows down the final save too.
-            if self.config.rdb_key_save_delay <= 0 {
-                self.finish_job_now();
-            }
+            self.step_job();
         } else {
             self.exit_after(Ok(()));
         }
     }
 
-    /// Exits immediately, and deletes any partial snapshot.
-    pub(crate) fn exit_unsaved(&mut self) {
+    /// Deletes any partial snapshot, because the process is about to exit without waiting for it.
+    pub(crate) fn discard_snapshots(&mut self) {
         self.persistence.exiting = None;
+        self.persistence.foreground = None;
         self.cancel_job();
-        self.ask(Effect::Exit { code: 1 });
+        self.discard_replica_rdb();
     }
 
     fn refuse_exit(&mut self, clients: Vec<ConnId>) {
         self.warn("Errors trying to shut down the server. Check the logs for more information.");
-        clients.into_iter().for_each(|client| self.emit(Output::ExitRefused(client)));
+        self.emit(Output::ExitRefused(clients));
     }
 
     /// Exits after the final save, or cancels the shutdown if the save failed.

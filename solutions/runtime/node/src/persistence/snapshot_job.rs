@@ -114,8 +114,9 @@ impl Context<'_> {
     /// The RDB metadata for a snapshot taken now.
     pub(super) fn aux(&self, aof_base: bool) -> rdb::Aux {
         // A replica that resumes from this snapshot must start in the stream's selected database. An AOF
-        // base, or a node without a stream, stores no replication position.
-        let stream = self.host.stream.filter(|_| !aof_base);
+        // base, or a node without a stream, stores no replication position. Neither does a snapshot of half a
+        // transaction, because no offset of the stream matches its data.
+        let stream = self.host.stream.filter(|_| !aof_base && !self.host.in_transaction);
         rdb::Aux {
             redis_ver: REDIS_VERSION.to_string(),
             ctime: Some(self.now.as_secs()),
@@ -197,22 +198,14 @@ impl Context<'_> {
                 return self.abandon_job();
             }
         }
-        // With `rdb-key-save-delay`, each step writes one key.
-        self.step_job(if self.config.rdb_key_save_delay > 0 { 1 } else { STEP });
+        self.step_job();
     }
 
-    /// Produces the rest of the snapshot at once. Only for shutdown.
-    pub(super) fn finish_job_now(&mut self) {
-        while matches!(
-            self.persistence.job.as_deref(),
-            Some(SnapshotJob { target: Target::File { complete: false, .. }, .. })
-        ) {
-            self.step_job(16 * MAX_UNWRITTEN);
-        }
-    }
-
-    fn step_job(&mut self, budget: usize) {
+    /// Encodes the next piece of the snapshot. For a small data set, the first piece is the whole file.
+    pub(super) fn step_job(&mut self) {
         let Some(mut job) = self.persistence.job.take() else { return };
+        // With `rdb-key-save-delay`, each step writes one key.
+        let budget = if self.config.rdb_key_save_delay > 0 { 1 } else { STEP };
         let mut bytes = Vec::with_capacity(budget + budget / 8);
         let done = job.snapshot.step(self.keyspace, budget, &mut bytes);
         job.bytes += bytes.len() as u64;

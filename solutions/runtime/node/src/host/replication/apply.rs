@@ -29,11 +29,22 @@ impl Node {
         }
     }
 
-    /// Runs the commands of a batch. Stops at the first command that is paused or cannot be applied.
-    pub(super) fn apply_batch(&mut self, mut batch: Batch<'_>) {
+    /// Applies the part of the stream that was held back, and then `fresh`.
+    pub(in crate::host) fn apply_stream(&mut self, fresh: &[u8]) {
+        if let Some(batch) = self.replication.begin_batch(fresh) {
+            self.apply_batch(batch);
+        }
+    }
+
+    /// Runs the commands of a batch. Stops at the first command that is paused or cannot be applied, and
+    /// after a `FLUSHALL` that blocks the node.
+    fn apply_batch(&mut self, mut batch: Batch<'_>) {
         self.resource_usage.start();
         let activity = self.activity();
-        while batch.has_command() && !(self.paused.is_some() && self.is_paused_for_master(batch.command())) {
+        while !self.is_blocked() && batch.has_command() {
+            if self.paused.is_some() && self.is_paused_for_master(batch.command()) {
+                break;
+            }
             let applied = match self.in_replication_during(activity, |context| context.read(&mut batch)) {
                 Read::Nothing => Ok(()),
                 Read::Command(handling) => self.apply_command(handling, batch.command()),
@@ -42,6 +53,9 @@ impl Node {
             if let Err(error) = applied {
                 self.stats.unexpected_errors += 1;
                 return self.in_replication(|context| context.halt_batch(batch, &error.to_string()));
+            }
+            if !self.replication_host.is_draining {
+                self.block_for_flushall(None);
             }
         }
         self.in_replication(|context| context.end_batch(batch));
@@ -238,7 +252,11 @@ impl Node {
             effects.propagated(write.args(args)).for_each(|command| self.propagate(db, command));
             self.propagation.effects = effects;
         }
+        let is_flushall = self.propagation.effects.emptied;
         self.propagation.effects.clear();
+        if is_flushall {
+            self.save_at_flushall();
+        }
         Ok(())
     }
 }

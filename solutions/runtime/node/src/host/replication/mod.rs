@@ -23,6 +23,8 @@ pub(super) struct ReplicationHost {
     load: Option<load::Load>,
     /// The open slot migrations in that snapshot, until it has replaced our data.
     slot_states: String,
+    /// The link is about to end, so the stream is applied without stopping at a `FLUSHALL`.
+    is_draining: bool,
     /// The driver decides when a turn ends.
     deferred: bool,
 }
@@ -105,11 +107,7 @@ impl Node {
             }
             Output::Note(note) => _ = self.in_cluster(|context| context.apply_note(&note)),
             Output::DiscardLoad => self.discard_master_load(),
-            Output::Apply(bytes) => {
-                if let Some(batch) = self.replication.begin_batch(&bytes) {
-                    self.apply_batch(batch);
-                }
-            }
+            Output::Apply(bytes) => self.apply_stream(&bytes),
 
             // Clients that wait for replication.
             Output::AnswerWait(client, count) => {
@@ -185,7 +183,9 @@ impl Node {
     /// transaction, so `EXEC` calls this in advance if the transaction may change the role.
     pub(super) fn apply_received_stream(&mut self) {
         if !self.propagation.in_unit() {
+            self.replication_host.is_draining = true;
             self.in_replication(|context| context.start_stream());
+            self.replication_host.is_draining = false;
         }
     }
 

@@ -27,6 +27,8 @@ pub(crate) struct Network {
     held: BTreeSet<(u16, u16)>,
     /// The connections that a node has closed.
     pub(crate) closed: BTreeSet<End>,
+    /// A write arrives in one piece.
+    delivers_whole_writes: bool,
     elapsed: Millis,
     /// The logs of all nodes, with the port in front of each line.
     pub(crate) log: Vec<String>,
@@ -152,6 +154,21 @@ impl Network {
         self.cut.remove(&(a.min(b), a.max(b)));
     }
 
+    /// Delivers each write in one piece, so that a node gets several commands in one event.
+    pub(crate) fn deliver_whole_writes(&mut self) {
+        self.delivers_whole_writes = true;
+    }
+
+    /// Delivers the output that a node has produced while a test drove its [`Process`] directly.
+    pub(crate) fn flush_connections(&mut self, port: u16) {
+        for (at, _) in self.wires.clone() {
+            if at.0 == port {
+                self.carry(port, at.1);
+            }
+        }
+        self.settle();
+    }
+
     /// Suspends delivery in one direction.
     pub(crate) fn hold(&mut self, from: u16, to: u16) {
         self.held.insert((from, to));
@@ -238,7 +255,8 @@ impl Network {
         }
         self.node(port).sent(now, conn, bytes.len());
         // Deliver in small pieces, because TCP does not preserve message boundaries.
-        for piece in bytes.chunks(7) {
+        let piece_size = if self.delivers_whole_writes { usize::MAX } else { 7 };
+        for piece in bytes.chunks(piece_size) {
             self.node(to).receive(now, theirs, piece);
         }
         if self.budget.get(&(port, to)) == Some(&0) {

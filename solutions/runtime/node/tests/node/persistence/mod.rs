@@ -1,7 +1,9 @@
 //! Persistence: writing and loading RDB and append-only files. `transcripts/persistence.txt` has more.
 
+mod blocking_saves;
 mod corruption;
 mod expiries;
+mod flushall;
 mod other_versions;
 mod rewrites;
 mod write_errors;
