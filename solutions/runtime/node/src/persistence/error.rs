@@ -26,6 +26,8 @@ pub(super) enum LoadError {
         error: ApplyError,
         at: u64,
     },
+    /// A cluster node has found keys in this database, which is not 0.
+    DatabaseInCluster(usize),
     /// The last part is truncated, and `aof-load-truncated` is off.
     Truncated,
     /// A part other than the last is truncated.
@@ -64,6 +66,11 @@ impl LoadError {
                  original file, or make a backup and convert them back"
             ),
             LoadError::Apply { error, at } => explain(error, name, *at),
+            LoadError::DatabaseInCluster(db) => format!(
+                "{FATAL} After {path} was read, database {db} has keys, but a cluster has only database 0. \
+                 Start the server with 'cluster-enabled no', MOVE those keys to database 0 or delete them, \
+                 run SHUTDOWN SAVE, and start again"
+            ),
             LoadError::Truncated => format!(
                 "Unexpected end of file reading the append only file {name}. You can: 1) Make a backup of \
                  your AOF file, then use ./redis-check-aof --fix <filename.manifest>. 2) Alternatively you \

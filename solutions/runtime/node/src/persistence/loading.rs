@@ -257,6 +257,13 @@ impl Context<'_> {
 
     /// Handles the end of a file. Returns `Ok(false)` if no more files follow.
     fn load_end(&mut self, loading: &mut Loading) -> Result<bool, LoadError> {
+        // Only the end of the AOF counts, because a later command may delete a key. The check precedes
+        // `end_commands`, which may truncate the file.
+        let is_end_of_aof = loading.aof && (loading.old_style || loading.is_last_part());
+        if is_end_of_aof {
+            self.check_databases(self.keyspace)?;
+        }
+
         match std::mem::replace(&mut loading.stage, Stage::Part) {
             Stage::Manifest(text) => {
                 loading.manifest = Manifest::parse(&text).map_err(LoadError::Manifest)?;
@@ -371,6 +378,9 @@ impl Context<'_> {
         let (empty, empty_count) = loader.empty_keys();
         let empty: Vec<String> = empty.iter().map(|key| core_types::show_bytes(key)).collect();
         let (keyspace, aux) = loader.finish()?;
+        if !loading.aof {
+            self.check_databases(&keyspace)?;
+        }
         for key in empty {
             self.warn(format!("{}: skipping empty key: {key}", loading.name));
         }
@@ -394,6 +404,14 @@ impl Context<'_> {
         }
         self.notice(text + ".");
         Ok(())
+    }
+
+    /// Refuses data with keys that no client could reach, because a cluster has only database 0.
+    pub(super) fn check_databases(&self, data: &Keyspace) -> Result<(), LoadError> {
+        match (1..data.databases()).find(|db| data.len(*db) > 0) {
+            Some(db) if self.config.cluster_enabled => Err(LoadError::DatabaseInCluster(db)),
+            _ => Ok(()),
+        }
     }
 
     /// Replaces the data set with one from a file or from our master. The old one is freed in the background.

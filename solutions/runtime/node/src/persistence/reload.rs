@@ -76,6 +76,7 @@ impl Context<'_> {
         merge: bool,
     ) -> Result<(), LoadError> {
         let (loaded, _) = loaded?;
+        self.check_databases(&loaded)?;
         if merge {
             self.merge(&loaded);
         } else {

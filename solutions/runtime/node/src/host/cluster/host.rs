@@ -154,10 +154,7 @@ impl Node {
 
             Output::DropChannels(slots) => self.drop_channels(|slot| slots.contains(slot)),
             Output::DeleteKeys(slots) => slots.iter().for_each(|slot| _ = self.delete_keys_in_slot(slot)),
-            Output::DeleteAllKeys => {
-                self.keyspace.flush_all();
-                self.keyspace.libraries.clear();
-            }
+            Output::DeleteAllKeys => self.delete_all_data(),
 
             Output::ResumeWrites => self.release_postponed(),
         }

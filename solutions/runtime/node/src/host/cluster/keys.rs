@@ -44,6 +44,21 @@ impl Node {
         keys.len()
     }
 
+    /// Deletes all keys and function libraries, for `CLUSTER RESET` of a replica. The deletion reaches the
+    /// files as a `FLUSHALL` does. Otherwise a restart would bring the keys back, and the node would claim
+    /// their slots.
+    pub(super) fn delete_all_data(&mut self) {
+        self.persistence.changes += self.keyspace.flush_all() as u64;
+        self.propagate(0, ArgsBuf::from_parts(["FLUSHALL"]).as_args());
+        if self.keyspace.libraries.iter().next().is_some() {
+            self.keyspace.libraries.clear();
+            self.persistence.changes += 1;
+            self.propagate(0, ArgsBuf::from_parts(["FUNCTION", "FLUSH"]).as_args());
+        }
+        self.data_replaced(&[0]);
+        self.save_at_flushall();
+    }
+
     /// Counts and propagates the deletion of a key in a slot that we lost. As in Redis, no event is
     /// published.
     pub(crate) fn note_dropped_key(&mut self, db: usize, key: &[u8]) {

@@ -1,5 +1,6 @@
 //! Cluster nodes without sockets: saved state, and reads from replicas. `transcripts/cluster.txt` has more.
 
+mod data_files;
 mod failover;
 mod migrate;
 mod open_migrations;
