@@ -31,9 +31,9 @@ pub(crate) enum Shape {
 pub(crate) enum Action {
     /// Sends commands on one connection.
     Run { node: usize, commands: Vec<String> },
-    /// `FLUSHALL`, and later one write. This avoids a listed difference: the file that our `FLUSHALL` saves
-    /// includes the rest of the pipeline, and has a later offset. That offset would matter to a replica that
-    /// is just before or after the `FLUSHALL`.
+    /// `FLUSHALL` between two writes. The writes keep any node from stopping right before or after it, which
+    /// would show a listed difference: our file has the offset after the `FLUSHALL`, and Redis's has the one
+    /// before.
     FlushAll { node: usize },
     /// `CONFIG SET`. A restart forgets the change unless it is `permanent`.
     Configure { node: usize, name: &'static str, value: &'static str, permanent: bool },

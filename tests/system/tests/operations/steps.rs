@@ -90,9 +90,8 @@ impl Operator {
         match *action {
             Action::Run { node, ref commands } => self.steps.push(Step::Send(node, commands.clone())),
             Action::FlushAll { node } => {
-                self.send(node, "FLUSHALL".into());
-                self.settle();
-                self.send(node, "SET flushed 1".into());
+                let commands = ["SET before 1", "FLUSHALL", "SET after 1"];
+                self.steps.push(Step::Send(node, commands.map(String::from).into()));
             }
             Action::Configure { node, name, value, permanent } => {
                 self.send(node, format!("CONFIG SET {name} \"{value}\""));
@@ -126,13 +125,9 @@ impl Operator {
         let is_up = |node: usize| exists(node) && roles.is_up[node];
         match *action {
             Action::Run { node, ref commands } => is_up(node) && !commands.is_empty(),
-            // A node that misses it, or returns to an earlier backup, could later get it from a backlog,
-            // together with the next write.
-            Action::FlushAll { node } => {
-                let receives = |other: usize| roles.is_up[other] && roles.root(other) == node;
-                !self.has_backup && (0..roles.is_up.len()).all(receives)
+            Action::FlushAll { node } | Action::Configure { node, .. } | Action::Backup { node } => {
+                is_up(node)
             }
-            Action::Configure { node, .. } | Action::Backup { node } => is_up(node),
             Action::Follow { node, master } => {
                 let is_acyclic = |master| exists(master) && roles.chain(master).all(|above| above != node);
                 roles.shape == Shape::Replication && is_up(node) && master.is_none_or(is_acyclic)
