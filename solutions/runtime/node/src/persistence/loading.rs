@@ -87,11 +87,6 @@ impl Loading {
         (!self.failed).then_some(self.file)
     }
 
-    /// The file that `DEBUG RELOAD` writes before it reads it back.
-    pub(super) fn saving(&self) -> Option<FileId> {
-        self.reload.as_ref()?.saving
-    }
-
     /// Takes the loader of the RDB file that is being read.
     pub(super) fn take_loader(&mut self) -> Option<Box<rdb::Loader>> {
         match std::mem::replace(&mut self.stage, Stage::Part) {
@@ -135,11 +130,11 @@ impl Context<'_> {
     }
 
     /// Starts loading the RDB file on a running node.
-    pub(super) fn begin_loading_rdb(&mut self, name: String, reload: Reload) {
+    pub(super) fn begin_loading_rdb(&mut self, reload: Reload) {
         let loader = self.loader();
         let mut loading = Box::new(Loading::new(self.now, Stage::Rdb(Box::new(loader))));
         loading.reload = Some(reload);
-        self.read_next(&mut loading, name);
+        self.read_next(&mut loading, self.config.dbfilename.clone());
         self.persistence.loading = Some(loading);
     }
 
@@ -168,11 +163,18 @@ impl Context<'_> {
         }
     }
 
-    fn load_aof_again(&mut self) {
-        let Some(mut loading) = self.persistence.loading.take() else { return };
+    /// Deletes the data before it is loaded again. A blocked node frees nothing in the background, so the
+    /// memory is freed here, or both copies would need it at once.
+    pub(super) fn free_data(&mut self) {
         self.keyspace.flush_all();
         self.keyspace.libraries.clear();
+        while self.keyspace.free_some(usize::MAX) > 0 {}
         self.emit(Output::DataReplaced);
+    }
+
+    fn load_aof_again(&mut self) {
+        let Some(mut loading) = self.persistence.loading.take() else { return };
+        self.free_data();
         loading.stage = Stage::Manifest(Vec::new());
         self.read_next(&mut loading, self.manifest_path());
         self.persistence.loading = Some(loading);
@@ -255,6 +257,13 @@ impl Context<'_> {
 
     /// Handles the end of a file. Returns `Ok(false)` if no more files follow.
     fn load_end(&mut self, loading: &mut Loading) -> Result<bool, LoadError> {
+        // Only the end of the AOF counts, because a later command may delete a key. The check precedes
+        // `end_commands`, which may truncate the file.
+        let is_end_of_aof = loading.aof && (loading.old_style || loading.is_last_part());
+        if is_end_of_aof {
+            self.check_databases(self.keyspace)?;
+        }
+
         match std::mem::replace(&mut loading.stage, Stage::Part) {
             Stage::Manifest(text) => {
                 loading.manifest = Manifest::parse(&text).map_err(LoadError::Manifest)?;
@@ -369,6 +378,9 @@ impl Context<'_> {
         let (empty, empty_count) = loader.empty_keys();
         let empty: Vec<String> = empty.iter().map(|key| core_types::show_bytes(key)).collect();
         let (keyspace, aux) = loader.finish()?;
+        if !loading.aof {
+            self.check_databases(&keyspace)?;
+        }
         for key in empty {
             self.warn(format!("{}: skipping empty key: {key}", loading.name));
         }
@@ -392,6 +404,14 @@ impl Context<'_> {
         }
         self.notice(text + ".");
         Ok(())
+    }
+
+    /// Refuses data with keys that no client could reach, because a cluster has only database 0.
+    pub(super) fn check_databases(&self, data: &Keyspace) -> Result<(), LoadError> {
+        match (1..data.databases()).find(|db| data.len(*db) > 0) {
+            Some(db) if self.config.cluster_enabled => Err(LoadError::DatabaseInCluster(db)),
+            _ => Ok(()),
+        }
     }
 
     /// Replaces the data set with one from a file or from our master. The old one is freed in the background.
