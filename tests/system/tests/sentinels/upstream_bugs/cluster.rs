@@ -52,6 +52,26 @@ fn wait_until_listed_under(observer: &Server, replica: &Server, master: &Server)
     wait_for_view(observer, replica, |line| line.master.as_ref() == Some(&id));
 }
 
+/// Waits until the replicas, which follow the `masters` in `nodes`, know that they are in node 0's shard.
+/// Redis 8 recognises a failover or a late packet only within one shard, and shard IDs spread later than
+/// roles do. Servers without shard IDs all reply with the same error.
+fn wait_for_shard_ids(nodes: &[Server], masters: usize) {
+    wait::until("the replicas to know their shard's ID", || {
+        nodes[masters..].iter().all(|replica| {
+            replica.run("CLUSTER MYSHARDID") == nodes[0].run("CLUSTER MYSHARDID")
+                && matches!(replica.run("CLUSTER SHARDS"), Frame::Array(shards) if shards.len() == masters)
+        })
+    });
+}
+
+/// Waits until `sender` has pinged a suspended node. It then sends no other `PING` on that link.
+fn wait_for_pending_ping(sender: &Server, suspended: &Server) {
+    wait::until("an unanswered PING", || {
+        let view = supervisor::client::cluster_nodes::parse(&sender.text("CLUSTER NODES"));
+        view.iter().any(|line| line.port == suspended.port() && line.ping_pending)
+    });
+}
+
 fn set_node_timeout(nodes: &[Server], which: &[usize], millis: u64) {
     which.iter().for_each(|index| nodes[*index].ok(&format!("CONFIG SET cluster-node-timeout {millis}")));
 }
@@ -124,14 +144,7 @@ pub(super) fn new_id_is_never_replaced(kind: Kind) -> bool {
 pub(super) fn late_packet_undoes_promotion(kind: Kind) -> bool {
     let mut nodes = form(kind, &THIRDS, &[0, 0], &NO_FAILOVER);
     wait_for_bus_links(&nodes);
-    // Redis 8 recognises a late packet only within one shard, and shard IDs spread later than roles do.
-    // Servers without shard IDs all reply with the same error.
-    wait::until("the replicas to know their shard's ID", || {
-        nodes[3..].iter().all(|replica| {
-            replica.run("CLUSTER MYSHARDID") == nodes[0].run("CLUSTER MYSHARDID")
-                && matches!(replica.run("CLUSTER SHARDS"), Frame::Array(shards) if shards.len() == 3)
-        })
-    });
+    wait_for_shard_ids(&nodes, 3);
     write_order(&nodes[0], "{b}", &nodes[4]);
     set_node_timeout(&nodes, &[1, 2, 3], 30_000);
     nodes[0].kill();
@@ -143,10 +156,7 @@ pub(super) fn late_packet_undoes_promotion(kind: Kind) -> bool {
     });
     signal(nodes[3].pid(), "-STOP");
     publisher.send(b"PUBLISH news two\r\n").expect("a connection");
-    wait::until("a PING of node 4", || {
-        let view = supervisor::client::cluster_nodes::parse(&nodes[4].text("CLUSTER NODES"));
-        view.iter().any(|line| line.port == nodes[3].port() && line.ping_pending)
-    });
+    wait_for_pending_ping(&nodes[4], &nodes[3]);
     set_node_timeout(&nodes, &[4], 30_000);
     signal(nodes[4].pid(), "-STOP");
     signal(nodes[3].pid(), "-CONT");
@@ -228,6 +238,30 @@ pub(super) fn third_switchover_fails(kind: Kind) -> bool {
         }
     }
     !takes_over(4)
+}
+
+/// The sibling misses the winner's announcement, and hears of the failover from the old master first.
+pub(super) fn sibling_stays_with_old_master(kind: Kind) -> bool {
+    let nodes = form(kind, &["0 16383"], &[0, 0], &[]);
+    let [old_master, winner, sibling] = &nodes[..] else { unreachable!("the cluster has three nodes") };
+    wait_for_bus_links(&nodes);
+    wait_for_shard_ids(&nodes, 1);
+    set_node_timeout(&nodes, &[0, 1, 2], 30_000);
+
+    // The announcement is a `PONG` (packet type 1). A later `PING` from the winner would tell the same news.
+    sibling.ok("DEBUG DROP-CLUSTER-PACKET-FILTER 1");
+    signal(sibling.pid(), "-STOP");
+    wait_for_pending_ping(winner, sibling);
+    winner.ok("CLUSTER FAILOVER");
+    old_master.wait_until_it_follows(winner);
+    signal(winner.pid(), "-STOP");
+
+    // The sibling drops the announcement, and then gets a `PING` from the old master.
+    signal(sibling.pid(), "-CONT");
+    wait_for_view(sibling, old_master, |line| line.is("slave"));
+    sibling.ok("DEBUG DROP-CLUSTER-PACKET-FILTER -1");
+    signal(winner.pid(), "-CONT");
+    !within(20, || reports(sibling, &format!("master_port:{}", winner.port())))
 }
 
 pub(super) fn migration_is_forgotten(kind: Kind) -> bool {
