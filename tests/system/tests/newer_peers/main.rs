@@ -11,7 +11,7 @@
 //!
 //! # Differences from newer versions
 //!
-//! | | Redis 7.0 | Redis 7.2 | Redis 7.4 | Redis 8.8 | Valkey 8.0 | Valkey 9.1 |
+//! | | Redis 7.0 | Redis 7.2 | Redis 7.4 | Redis 8 | Valkey 8.0 | Valkey 9 |
 //! |---|---|---|---|---|---|---|
 //! | is the master of an `ha-server` replica | yes | yes | yes | yes | yes | yes |
 //! | is the replica of an `ha-server` master | yes | yes | yes | yes | yes | yes |

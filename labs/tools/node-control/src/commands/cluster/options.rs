@@ -17,7 +17,7 @@ pub struct UpOptions {
     /// The nodes and their replication topology
     #[arg(long, value_enum)]
     shape: Option<Shape>,
-    /// Make every other node a real redis-server, beginning with the first replica
+    /// Make every other node a real redis-server (or valkey-server), beginning with the first replica
     #[arg(long)]
     with_redis: bool,
     /// Run your code for these labs, such as 1,2 (default: all); unwritten exercises use the reference
