@@ -71,4 +71,7 @@ pub(crate) const KEPT: &[(&str, u64)] = &[
     // The group seemed to agree at the moment of the repair, but a paused replica had not read its promotion.
     // Test: `a_promotion_that_arrives_after_the_abort_is_undone`.
     (SENTINELS, 2_027_010_102_175),
+    // An old master restarted twice, and looked foreign because it no longer reported its ID's parent.
+    // Test: `an_old_master_that_restarts_twice_outranks_a_moved_replica`.
+    (SENTINEL_OPERATIONS, 2_027_010_800_669),
 ];

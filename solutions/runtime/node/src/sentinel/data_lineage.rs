@@ -8,13 +8,25 @@
 //! - A replica is *foreign* from a report of other data until it has synchronised or reports an ID of the
 //!   lineage. A restart from an AOF loses the ID, so only this flag then tells the group's own replica from
 //!   one that was moved in. For a replica that the master has just listed, any unknown ID is such a report.
+//!   An unknown ID that the sentinel has accepted from this node before is no such report.
 
-use core_types::{Millis, Offset};
+use core_types::{Millis, Offset, ReplId};
 
 use super::instance::Role;
 use super::{Instance, Key, Sentinel};
 use crate::layers::safeguards::sentinel::lineage::NOT_ACCEPTED_PRIORITY;
 use crate::layers::watching::Kind;
+
+/// What a sentinel has learned about the origin of a replica's data.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct DataOrigin {
+    /// The replica has been seen with other data than the group's.
+    pub(super) foreign: bool,
+    /// The master has listed this replica, which has not reported its data yet.
+    pub(super) is_new: bool,
+    /// The last replication ID under which the node's data counted as the group's.
+    accepted_id: Option<ReplId>,
+}
 
 impl Sentinel {
     /// Updates both records from an `INFO` that has just been stored.
@@ -29,13 +41,22 @@ impl Sentinel {
             }
         } else if self.has_master_history(node, is_in_lineage) {
             self.master_mut(&name).lineage.replica_synced(&data);
-            self.instance_mut(key).foreign = false;
+            self.instance_mut(key).origin.foreign = false;
         } else if is_in_lineage {
-            self.instance_mut(key).foreign = false;
-        } else if self.has_other_data(node) || (node.is_new && data.history.is_some()) {
-            self.instance_mut(key).foreign = true;
+            self.instance_mut(key).origin.foreign = false;
+        } else if self.has_other_data(node) || (node.origin.is_new && data.history.is_some()) {
+            self.instance_mut(key).origin.foreign = true;
         }
-        self.instance_mut(key).is_new = false;
+
+        // An old master restarts with a new ID, and keeps it as a replica until it has synchronised. By then
+        // its `INFO` may no longer show where the ID comes from, because an AOF stores no ID, and a snapshot
+        // stores no parent ID. It would look like a replica that was moved in, so remember the ID now.
+        let node = self.instance_mut(key);
+        let is_restarted_master = node.role == Role::Master && !node.storage.started_empty;
+        if is_in_lineage || is_restarted_master {
+            node.origin.accepted_id = data.history.map(|history| history.id);
+        }
+        node.origin.is_new = false;
     }
 
     /// Whether a replica's replication ID is the master's. Its link must be up, unless the master has failed
@@ -52,12 +73,15 @@ impl Sentinel {
         let master_answers = master.commands.informed && !master.is_down();
         let has_other_stream =
             master_answers && replica.data.history.is_some() && replica.data.offset > Offset(0);
+        let has_accepted_id =
+            replica.data.history.is_some_and(|history| replica.origin.accepted_id == Some(history.id));
         match replica.role {
             // A node that has restarted from its AOF has a new replication ID, but may have all the data.
             Role::Master => has_other_stream && replica.storage.started_empty,
             Role::Replica if self.follows_a_member(replica) => false,
             // It is in sync with a master outside the group.
             Role::Replica if replica.link_up => true,
+            Role::Replica if has_accepted_id => false,
             // An `ha-server` replica reports by its priority that its master has not accepted its offset.
             Role::Replica => has_other_stream || replica.priority == NOT_ACCEPTED_PRIORITY,
         }
@@ -69,7 +93,7 @@ impl Sentinel {
         let is_its_master =
             |other: &Instance| replica.its_master.as_ref().is_some_and(|at| self.same_address(at, &other.at));
         self.replicas(&replica.master)
-            .any(|other| other.role == Role::Master && !other.foreign && is_its_master(other))
+            .any(|other| other.role == Role::Master && !other.origin.foreign && is_its_master(other))
     }
 
     /// When a replica's link to the group's master was last up.

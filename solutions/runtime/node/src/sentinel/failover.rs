@@ -396,8 +396,7 @@ impl Sentinel {
 
         // What we know about the nodes' data outlives the switch. Otherwise a restart of the new master could
         // go unnoticed, and a replica with other data could be promoted next.
-        let replicas: Vec<(Endpoint, bool, bool)> =
-            others.iter().map(|node| (node.at.clone(), node.foreign, node.is_new)).collect();
+        let replicas: Vec<_> = others.iter().map(|node| (node.at.clone(), node.origin)).collect();
         let (run_id, storage) = new.first().map(|new| (new.run_id, new.storage)).unwrap_or_default();
         self.master_mut(name).run_id = run_id;
 
@@ -406,10 +405,9 @@ impl Sentinel {
         }
         let key = self.renew_master(name, to.clone());
         self.instance_mut(key).storage = storage;
-        for (at, foreign, is_new) in replicas {
+        for (at, origin) in replicas {
             if let Some(found) = self.add_replica(name, at) {
-                let replica = self.instance_mut(found);
-                (replica.foreign, replica.is_new) = (foreign, is_new);
+                self.instance_mut(found).origin = origin;
                 self.event(LogLevel::Notice, "+slave", found, "");
             }
         }

@@ -191,7 +191,7 @@ impl Sentinel {
                 && let Some(found) = self.add_replica(name, at.clone())
             {
                 // A master lists a replica before its first synchronisation ends, so it may hold other data.
-                self.instance_mut(found).is_new = true;
+                self.instance_mut(found).origin.is_new = true;
                 self.event(LogLevel::Notice, "+slave", found, "");
                 self.save();
             }

@@ -2,6 +2,7 @@
 
 use core_types::{Endpoint, Epoch, Millis, Offset, RunId};
 
+use super::data_lineage::DataOrigin;
 use super::links::Link;
 use super::master_restart::LastSeen;
 use super::restart_info::Storage;
@@ -55,10 +56,7 @@ pub(crate) struct Instance {
     pub(crate) loading: bool,
     /// Whether the instance is running a `FAILOVER` command. `None` if unknown or unsupported.
     pub(crate) failing_over: Option<bool>,
-    /// Set for a replica that has been seen with other data than the group's.
-    pub(crate) foreign: bool,
-    /// The master has listed this replica, which has not reported its data yet.
-    pub(crate) is_new: bool,
+    pub(crate) origin: DataOrigin,
     // Reported by a replica.
     pub(crate) its_master: Option<Endpoint>,
     pub(crate) its_master_since: Millis,
@@ -107,8 +105,7 @@ impl Instance {
             storage: Storage::default(),
             loading: false,
             failing_over: None,
-            foreign: false,
-            is_new: false,
+            origin: DataOrigin::default(),
             its_master: None,
             its_master_since: now,
             link_up: false,

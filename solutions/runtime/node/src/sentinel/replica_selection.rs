@@ -75,7 +75,7 @@ impl Sentinel {
             history.secondary = Some(Position { offset: parent.offset.min(data.offset), ..parent });
         }
         data.keys = peers().map(|peer| peer.data.keys).fold(data.keys, u64::max);
-        let is_eligible = |peer: &Instance| !peer.foreign && !peer.is_down() && peer.priority > 0;
+        let is_eligible = |peer: &Instance| !peer.origin.foreign && !peer.is_down() && peer.priority > 0;
         let has_only_own_writes = |peer: &Instance| {
             let was_promoted = peer.data.history.is_some_and(|history| history.secondary.is_some());
             peer.role == Role::Master && peer.storage.started_empty && !was_promoted
@@ -83,7 +83,8 @@ impl Sentinel {
         Replica {
             data,
             slave_repl_offset: replica.offset,
-            foreign: (replica.foreign && !peers().any(is_eligible)) || peers().any(has_only_own_writes),
+            foreign: (replica.origin.foreign && !peers().any(is_eligible))
+                || peers().any(has_only_own_writes),
             linked_at: peers().chain([replica]).filter_map(|peer| self.linked_at(peer)).max(),
         }
     }

@@ -219,7 +219,7 @@ fn replicas_with_one_replication_id_are_ranked_by_offset() {
             bench.extra_info.insert(port, data + "slave_priority:100\r\ndb0:keys=1\r\n");
             bench.sentinel.add_replica(NAME, Endpoint::new("localhost", port)).expect("it is new")
         });
-        bench.sentinel.instance_mut(replicas[0]).foreign = is_flagged;
+        bench.sentinel.instance_mut(replicas[0]).origin.foreign = is_flagged;
         bench.run(Millis::from_secs(3));
         assert_eq!(bench.masters.get(&REPLICA), Some(&None), "the first replica is not promoted: {case}");
     }

@@ -72,7 +72,7 @@ pub(crate) fn play_watched(
 }
 
 /// Starts the master of another group. Once it has a replica, its offset grows faster than our master's.
-fn start_other_master(world: &mut World<'_>) -> Result<HostId, Broken> {
+pub(crate) fn start_other_master(world: &mut World<'_>) -> Result<HostId, Broken> {
     let file = format!("port {PORT}\nsave \"\"\nrepl-diskless-sync-delay 0");
     let other =
         world.add("other", &[PORT], move |boot| NodeHost::configured(boot, "node.conf", &file, false));

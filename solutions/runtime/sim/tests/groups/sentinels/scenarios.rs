@@ -2,10 +2,11 @@
 
 use core_types::{Broken, Endpoint, Millis, Rng, Role};
 use node::layers::failover::Stage;
-use sim::nodes::sentinels::{self, NAME};
+use sim::nodes::sentinels::{self, NAME, ORIGIN};
 use sim::nodes::{PORT, rules};
 use sim::{Fault, HostId, World};
 
+use super::operations::start_other_master;
 use super::parameters::Parameters;
 use super::play::Run;
 
@@ -146,4 +147,77 @@ fn a_promotion_that_arrives_after_the_abort_is_undone() -> Result<(), Broken> {
     run.settle(&mut world)?;
     assert_eq!(sentinels::masters(&world, &run.roster), [master]);
     Ok(())
+}
+
+/// A restarted master has a new replication ID. Its snapshot stores that ID, but not the ID's parent. So
+/// after a second restart, as a replica, its `INFO` no longer shows that its data are the group's.
+#[test]
+fn an_old_master_that_restarts_twice_outranks_a_moved_replica() -> Result<(), Broken> {
+    let (mut world, run) = old_master_returns(&["BGSAVE"])?;
+    let (old_master, master) = (run.roster.nodes[0], run.roster.nodes[2]);
+    for command in ["SET stray 1", "BGSAVE", &format!("REPLICAOF {} {PORT}", master.ip()), "CONFIG REWRITE"] {
+        world.order(old_master, command)?;
+        world.run_for(Millis(300))?;
+    }
+    world.inflict(Fault::Kill(old_master))?;
+    world.inflict(Fault::Restart(old_master))?;
+    move_to_another_group(&mut world, &run, run.roster.nodes[1])?;
+    expect_promotion(&mut world, &run, old_master)
+}
+
+/// An AOF stores no replication ID. Once the old master is a replica, it waits for a full synchronisation
+/// with an ID that no master of the group has had, just like a replica that returns from another group.
+#[test]
+fn an_old_master_that_has_loaded_its_aof_outranks_a_moved_replica() -> Result<(), Broken> {
+    let (mut world, run) = old_master_returns(&["CONFIG SET appendonly yes", "CONFIG REWRITE"])?;
+    let [old_master, moved, master] = run.roster.nodes[..] else { panic!("three nodes") };
+    let follow = format!("REPLICAOF {} {PORT}", master.ip());
+    world.order(old_master, &follow)?;
+    move_to_another_group(&mut world, &run, moved)?;
+    world.order(moved, &follow)?;
+    world.run_for(Millis(300))?;
+    expect_promotion(&mut world, &run, old_master)
+}
+
+/// The first node saves its data with these commands, crashes, and is replaced by the third. It then restarts
+/// as a master. From then on, no full synchronisation finishes.
+fn old_master_returns(commands: &[&str]) -> Result<(World<'static>, Run), Broken> {
+    let mut rng = Rng::new(1);
+    let parameters = Parameters::plain(&mut rng, Millis(1000));
+    let (mut world, run) = Run::start(parameters, rng, None, |host, _| host)?;
+    let (old_master, successor) = (run.roster.nodes[0], run.roster.nodes[2]);
+    world.order(successor, "CONFIG SET replica-priority 10")?;
+    world.order(old_master, &format!("SET {ORIGIN} 1"))?;
+    commands.iter().try_for_each(|command| world.order(old_master, command).map(drop))?;
+    world.run_for(Millis::from_secs(2))?;
+
+    world.inflict(Fault::Kill(old_master))?;
+    let all_have_switched = |_: &World<'_>| run.audit.borrow().switches() == 3;
+    world.run_to(Millis::from_secs(60), "a replica takes over", all_have_switched)?;
+    world.order(successor, "CONFIG SET repl-diskless-sync-delay 100")?;
+    world.inflict(Fault::Restart(old_master))?;
+    world.run_for(Millis::from_secs(2))?;
+    Ok((world, run))
+}
+
+/// Lets a replica copy a master with more keys than the group's, until the first sentinel has seen that.
+fn move_to_another_group(world: &mut World<'_>, run: &Run, replica: HostId) -> Result<(), Broken> {
+    let other = start_other_master(world)?;
+    let keys: String = (0..400).map(|key| format!(" more:{key} 1")).collect();
+    world.order(other, &format!("MSET{keys}"))?;
+    world.order(replica, &format!("REPLICAOF {} {PORT}", other.ip()))?;
+    let is_seen = |world: &World<'_>| {
+        let other_id = rules::node(world, other).unwrap().replication_id();
+        let watched = rules::node(world, run.roster.sentinels[0]).unwrap().watched(NAME).unwrap();
+        watched.replicas().any(|replica| replica.history.is_some_and(|history| history.id == other_id))
+    };
+    world.run_to(Millis::from_secs(15), "the sentinel sees the move", is_seen).map(drop)
+}
+
+/// Forces a failover, which must promote this node.
+fn expect_promotion(world: &mut World<'_>, run: &Run, node: HostId) -> Result<(), Broken> {
+    world.order(run.roster.sentinels[0], &format!("SENTINEL FAILOVER {NAME}"))?;
+    let is_promoted = |world: &World<'_>| rules::node(world, node).unwrap().role() == &Role::Master;
+    assert!(!is_promoted(world));
+    world.run_to(Millis::from_secs(3), "the node with the data is promoted", is_promoted).map(drop)
 }
