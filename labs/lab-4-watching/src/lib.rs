@@ -29,8 +29,6 @@
 //!   0), a run ID that does not have 40 characters, and port 0, for the sender and even for the master.
 //! - An opinion expires by its age ([`Opinions::down_count`]), and another sentinel's vote with its epoch.
 //!   Redis drops both together when that sentinel has not answered for more than five seconds.
-//! - When a sentinel has moved, its address changes only for the master that its hello is about
-//!   ([`identify_sender`]). Redis changes it for every master that both watch.
 //! - `master-reboot-down-after-period` limits how long a restarted master may answer `LOADING`. The node
 //!   applies it outside this layer, so [`Contact::record_reply`] ignores it.
 

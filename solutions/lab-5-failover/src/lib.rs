@@ -22,8 +22,9 @@
 //!
 //! - If candidates have equally many votes, [`whom_to_vote_for`] takes the smallest run ID. Redis takes the
 //!   first one in its hash table.
-//! - Only votes of the attempt's epoch count ([`leader()`]). Redis counts the other sentinels' votes of its
-//!   current epoch, which can grow during the attempt. The new configuration still gets the attempt's epoch.
+//! - Only votes of the attempt's epoch count ([`leader()`]), so the node begins a new attempt if elections
+//!   for other masters have overtaken that epoch. Redis counts the other sentinels' votes of its current
+//!   epoch, which can grow during the attempt. Its new configuration still gets the attempt's epoch.
 //! - A vote counts as long as the attempt lasts. Redis forgets a sentinel's vote, together with its opinion,
 //!   when that sentinel has not answered for more than five seconds.
 //! - While the promoted replica is down, [`Failover::step`] reconfigures no replica. Redis keeps doing so.

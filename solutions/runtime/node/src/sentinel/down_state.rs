@@ -2,7 +2,7 @@
 
 use core_types::{Endpoint, Epoch, Frame, LogLevel, Millis, RunId, learner};
 
-use super::instance::{HandoverStage, Role};
+use super::instance::{Answer, HandoverStage, Role};
 use super::links::Asked;
 use super::{Instance, Key, Sentinel};
 use crate::layers::failover::{Attempt, Ballot, VoteReply, VoteRequest};
@@ -107,26 +107,28 @@ impl Sentinel {
         let at = self.announced(&instance.at);
         let (ip, port) = (at.host, at.port.to_string());
         let candidate = if master.failover.is_some() { self.id.to_string() } else { "*".into() };
-        let epoch = self.current_epoch.to_string();
+        // A vote in a newer epoch than our attempt's would not count, but would delay the voter's own start.
+        let epoch = master.failover.as_ref().map_or(self.current_epoch, |failover| failover.epoch);
         // A coordinated failover needs votes although the master is up.
         let asks = instance.is_down() || master.handover == Some(HandoverStage::Requested);
         for index in whom_to_ask(now, asks, at_once, &questions, &self.periods) {
             self.send(
                 peers[index],
-                Asked::Opinion,
-                &["SENTINEL", "is-master-down-by-addr", &ip, &port, &epoch, &candidate],
+                Asked::Opinion(epoch),
+                &["SENTINEL", "is-master-down-by-addr", &ip, &port, &epoch.to_string(), &candidate],
             );
         }
     }
 
-    /// Handles a reply to `is-master-down-by-addr`, which may include a vote.
-    pub(super) fn process_opinion(&mut self, key: Key, frame: &Frame) {
+    /// Handles a reply to `is-master-down-by-addr` for the epoch `asked_in`. It may include a vote.
+    pub(super) fn process_opinion(&mut self, key: Key, asked_in: Epoch, frame: &Frame) {
         let now = self.now;
         let Frame::Array(parts) = frame else { return };
         let [Frame::Integer(down), leader, Frame::Integer(epoch)] = &parts[..] else { return };
         let instance = self.instance(key);
         let (Some(who), name) = (instance.run_id, instance.master.clone()) else { return };
         self.master_mut(&name).opinions.record(now, who, *down == 1);
+        self.instance_mut(key).last_answer = Some(Answer { epoch: asked_in, at: now });
         let leader = leader.as_bytes().and_then(|leader| RunId::parse(leader).ok());
         if let (Some(leader), Ok(epoch)) = (leader, u64::try_from(*epoch)) {
             let vote = (leader, Epoch(epoch));

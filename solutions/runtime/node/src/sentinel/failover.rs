@@ -7,8 +7,8 @@ use super::links::Asked;
 use super::replica_selection::Trigger;
 use super::{Instance, Key, Output, Sentinel};
 use crate::layers::failover::{
-    Act, Attempt, Facts, Failover, Reconfiguration, Stage, Timing, VoteRequest, all_reconfigured,
-    election_timed_out, leader, may_start, next_to_reconfigure, whom_to_vote_for,
+    Act, Attempt, Facts, Failover, Reconfiguration, Stage, Timing, all_reconfigured, election_timed_out,
+    may_start, next_to_reconfigure,
 };
 use crate::layers::safeguards::sentinel::{HandoverStep, ends_early};
 
@@ -50,16 +50,23 @@ impl Sentinel {
         self.log(LogLevel::Warning, text);
     }
 
-    /// Starts a failover in a new epoch. A `forced` one comes from an operator, and needs no votes.
+    /// Starts a failover. A `forced` one comes from an operator, and needs no votes.
     pub(crate) fn start_failover(&mut self, name: &str, forced: bool) {
-        self.current_epoch = self.current_epoch.next();
-        let attempt = Attempt::begins(self.now, &mut self.rng);
-        let failover = Failover::new(self.now, self.current_epoch, forced);
+        let now = self.now;
         let saves_data = !forced && self.survivor(name).is_some();
         let master = self.master_mut(name);
         master.failover_saves_data = saves_data;
+        master.failover_began = now;
+        self.begin_attempt(name, forced);
+    }
+
+    /// Becomes a candidate in a new epoch.
+    pub(super) fn begin_attempt(&mut self, name: &str, forced: bool) {
+        self.current_epoch = self.current_epoch.next();
+        let attempt = Attempt::begins(self.now, &mut self.rng);
+        let failover = Failover::new(self.now, self.current_epoch, forced);
+        let master = self.master_mut(name);
         (master.lacked_info, master.attempt) = (false, attempt);
-        master.failover_began = failover.since;
         master.failover = Some(failover);
         let key = master.key;
         self.save();
@@ -162,18 +169,6 @@ impl Sentinel {
     fn is_needless(&self, name: &str) -> bool {
         let master = &self.masters[name];
         master.failover_saves_data && master.handover.is_none() && !self.instance(master.key).is_down()
-    }
-
-    /// Casts our own vote, for the leading candidate or else for ourselves, and counts the votes.
-    fn is_elected(&mut self, name: &str, failover: &Failover) -> bool {
-        let peers = &self.masters[name].sentinels;
-        let votes: Vec<_> = peers.iter().filter_map(|key| self.instance(*key).vote).collect();
-        let known = peers.len() + 1;
-        let candidate = whom_to_vote_for(failover.epoch, self.id, &votes);
-        let own = self.vote(name, VoteRequest { epoch: failover.epoch, candidate });
-        let own = own.leader.map(|leader| (leader, own.leader_epoch));
-        let quorum = self.masters[name].settings.quorum;
-        leader(failover.epoch, own, &votes, known, quorum) == Some(self.id)
     }
 
     fn carry_out(&mut self, name: &str, act: Act, stage: Stage) {

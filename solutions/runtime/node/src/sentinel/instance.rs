@@ -74,7 +74,17 @@ pub(crate) struct Instance {
     // Reported by another sentinel.
     pub(crate) greeted_at: Millis,
     pub(crate) vote: Option<(RunId, Epoch)>,
+    pub(crate) last_answer: Option<Answer>,
     pub(crate) asked_to_end_script: bool,
+}
+
+/// Another sentinel's reply to `is-master-down-by-addr`. A refusal does not say which request it refuses.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Answer {
+    /// The epoch in the request.
+    pub(crate) epoch: Epoch,
+    /// When the reply arrived.
+    pub(crate) at: Millis,
 }
 
 impl Instance {
@@ -118,6 +128,7 @@ impl Instance {
             given_up: false,
             greeted_at: now,
             vote: None,
+            last_answer: None,
             asked_to_end_script: false,
         }
     }
@@ -215,7 +226,7 @@ pub(crate) struct Master {
     /// This sentinel's vote. The ballot's current epoch is synchronised with the sentinel's for each request.
     pub(crate) ballot: Ballot,
     pub(crate) failover: Option<Failover>,
-    /// When the failover began.
+    /// When the failover began. A candidate that stands again keeps this time.
     pub(crate) failover_began: Millis,
     /// The last failover began because the master had restarted without its data.
     pub(crate) failover_saves_data: bool,

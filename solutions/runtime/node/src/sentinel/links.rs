@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use core_types::{ArgsBuf, Endpoint, Frame, LogLevel, Millis};
+use core_types::{ArgsBuf, Endpoint, Epoch, Frame, LogLevel, Millis};
 
 use super::{Instance, Key, Output, Sentinel, failed_to_resolve};
 use crate::layers::failover::{Failover, Stage};
@@ -26,7 +26,8 @@ pub(crate) enum Asked {
     Ping,
     Info,
     Hello,
-    Opinion,
+    /// `SENTINEL is-master-down-by-addr`, with this epoch.
+    Opinion(Epoch),
     /// The transaction with `FAILOVER`.
     Handover,
     /// The `SUBSCRIBE` for hellos. The link is useless if it fails.
@@ -227,14 +228,14 @@ impl Sentinel {
                 }
             }
             // The group that has asked on a shared link may have dropped this peer since.
-            Asked::Hello | Asked::Opinion if !self.instances.contains_key(&asker) => {}
+            Asked::Hello | Asked::Opinion(_) if !self.instances.contains_key(&asker) => {}
             // A hello that could not be published is tried again with the next tick.
             Asked::Hello => {
                 if !matches!(frame, Frame::Error(_)) {
                     self.instance_mut(asker).contact.record_hello(now);
                 }
             }
-            Asked::Opinion => self.process_opinion(asker, &frame),
+            Asked::Opinion(epoch) => self.process_opinion(asker, epoch, &frame),
             Asked::Handover => self.handover_answered(key, &frame),
         }
     }

@@ -72,7 +72,7 @@
 //!   `vote` in `down_state` emits [`Output::Save`], and the node holds the reply until the file is durable.
 //!   If the save fails, the reply is an error instead of the vote, but a failover of this sentinel's own
 //!   continues.
-//! - **A majority of all.** `is_elected` in `failover` needs a majority of all known sentinels, including the
+//! - **A majority of all.** `is_elected` in `election` needs a majority of all known sentinels, including the
 //!   unreachable ones. Otherwise each side of a partition could elect a leader.
 //! - **Only forward after the promotion.** `SLAVEOF NO ONE` may be lost, so `master_address` names the
 //!   replica only from `ReconfigureReplicas` on. Clients may then write to it, so a timeout no longer aborts
@@ -92,7 +92,7 @@
 //! |---|---|
 //! | `instance`, `links`, `shared_links`, `hostnames` | an instance, and the links to it |
 //! | `info_reply`, `hello` | discovery, reported roles, and other sentinels' configurations |
-//! | `down_state` | SDOWN, ODOWN and votes |
+//! | `down_state`, `election` | SDOWN, ODOWN and votes, and how a candidate counts them |
 //! | `failover`, `manual_failover`, `coordinated_failover` | the stages, and `SENTINEL FAILOVER` |
 //! | `replica_selection`, `data_lineage` | which replica to promote, and which ones hold the group's data |
 //! | `master_restart`, `restart_info` | a master that has restarted without its data |
@@ -127,6 +127,10 @@
 //! - **`SENTINEL FAILOVER name COORDINATED`** exists, as in Valkey 9. The sentinels' user needs `+failover`,
 //!   `+client|pause` and `+client|unpause` for it. Writes wait for at most `down-after-milliseconds` until
 //!   the replica has caught up.
+//! - **A candidate asks for votes only in its attempt's epoch.** Elections for other masters raise the shared
+//!   epoch, and the voters then refuse. After a second, the candidate stands again in a new epoch, and logs
+//!   `+try-failover` again, unless the votes show that a rival is ahead. Redis asks again in its current
+//!   epoch and counts those votes, but promotes under the attempt's epoch, which may have another leader.
 //! - A sentinel asks for `INFO` on each new connection, at the start of a failover, and right after a
 //!   promotion while the old master is still reachable. If the chosen replica restarts before its promotion,
 //!   the leader chooses again. If it fails afterwards, the leader ends its failover, so that the next one can
@@ -159,6 +163,7 @@ mod coordinated_failover;
 mod data_lineage;
 mod date;
 mod down_state;
+mod election;
 mod events;
 mod failover;
 mod hello;
@@ -374,6 +379,7 @@ impl Sentinel {
         if started {
             self.request_replica_info(name);
         }
+        self.stand_again_if_overtaken(name);
         self.ask_others(name, false);
     }
 

@@ -503,7 +503,7 @@ fn a_reply_on_a_shared_link_reaches_only_the_group_that_has_asked() {
     let mut bench = bench_with_peer();
     for group in GROUPS {
         let peer = bench.sentinel.masters[group].sentinels[0];
-        bench.sentinel.send(peer, super::links::Asked::Opinion, &["SENTINEL"]);
+        bench.sentinel.send(peer, super::links::Asked::Opinion(Epoch(1)), &["SENTINEL"]);
     }
     bench.sentinel.reset(NAME);
     bench.hello(NAME, 'a', PEER);

@@ -9,6 +9,7 @@
 //! The rest combine all faults ([`chaos`]).
 //!
 //! A second family, [`operations`], adds an operator, lost disks and new addresses, and checks for data loss.
+//! In a third, [`many_groups`], up to 50 masters die together.
 //!
 //! Two cases are excluded, because Redis does not survive them either. A sentinel that restarts without its
 //! file is a new sentinel, and can vote again in the same epoch. And before sentinels have discovered each
@@ -20,7 +21,9 @@ mod chaos;
 #[cfg(feature = "switch")]
 pub(crate) mod known_bad;
 mod logs;
+mod many_groups;
 mod operations;
+mod overtaken_election;
 mod parameters;
 mod pause;
 mod play;
@@ -49,6 +52,12 @@ fn data_survives_operator_commands_and_lost_disks() {
     report.require("runs that must keep every write", 3);
     report.require("emptied masters replaced", 2);
     report.require("second masters replaced", 1);
+}
+
+#[test]
+fn masters_that_die_together_are_all_replaced() {
+    let report = family::check_share("many groups", 2, (100, "SIM_GROUP_SEEDS"), many_groups::play);
+    report.require("masters replaced", 20);
 }
 
 /// The case that the safeguard does not cover, as `book/src/differences.md` states below the bug table. The

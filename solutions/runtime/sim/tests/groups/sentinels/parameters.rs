@@ -22,7 +22,7 @@ pub(crate) struct Parameters {
     /// The sentinels' files already list all replicas and sentinels.
     pub(crate) preconfigured: bool,
     /// Further masters that the sentinels monitor, each with its name.
-    pub(crate) other_masters: Vec<(&'static str, HostId)>,
+    pub(crate) other_masters: Vec<(String, HostId)>,
     /// The maximum duration of a disk request.
     pub(crate) disk: Millis,
     /// The range of the delay between the client's writes.
@@ -116,7 +116,7 @@ impl Parameters {
     pub(crate) fn sentinel_file(&self, index: usize) -> String {
         let mut lines =
             vec![format!("port {SENTINEL_PORT}"), format!("sentinel myid {}", self.sentinels[index])];
-        for (name, master) in [(NAME, HostId(0))].iter().chain(&self.other_masters) {
+        for (name, master) in [(NAME.into(), HostId(0))].iter().chain(&self.other_masters) {
             lines.extend([
                 format!("sentinel monitor {name} {} {PORT} {}", master.ip(), self.quorum),
                 format!("sentinel down-after-milliseconds {name} {}", self.down_after.0),

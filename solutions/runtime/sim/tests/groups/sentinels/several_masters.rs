@@ -32,13 +32,13 @@ pub(crate) fn play(
     let size = parameters.nodes.len() + 1;
     let masters = (1..).map(|group| HostId(parameters.sentinels.len() + group * size));
     let names = &NAMES[1..rng.between(2, 3) as usize];
-    parameters.other_masters = names.iter().copied().zip(masters).collect();
+    parameters.other_masters = names.iter().map(ToString::to_string).zip(masters).collect();
 
     let parameters = Rc::new(parameters);
     let mut world = World::new(rng.next_u64(), parameters.profile.clone(), trace);
     watch(&mut world);
     let mut rosters = vec![stage(&mut world, &parameters, defect)];
-    for &(name, master) in &parameters.other_masters {
+    for (&name, &(_, master)) in names.iter().zip(&parameters.other_masters) {
         rosters.push(add_group(&mut world, &parameters, (name, master), &rosters[0]));
     }
     world.start_all()?;

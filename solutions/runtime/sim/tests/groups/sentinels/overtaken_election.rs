@@ -1,0 +1,89 @@
+//! An election for another master raises the voters' epoch while a candidate's request is on its way.
+
+use core_types::{Broken, Epoch, Millis, Rng};
+use sim::nodes::sentinels::NAME;
+use sim::nodes::{PORT, SENTINEL_PORT, rules};
+use sim::{Fault, HostId, World};
+
+use super::parameters::Parameters;
+use super::play::Run;
+
+/// The epoch of the election for the other master.
+const LATER_EPOCH: u64 = 5;
+
+/// Longer than an election, and shorter than the wait for the next attempt.
+const ONE_ATTEMPT: Millis = Millis::from_secs(15);
+
+/// Starts a group in which only the first sentinel will notice that the master is down.
+fn start() -> Result<(World<'static>, Run), Broken> {
+    let mut rng = Rng::new(1);
+    let parameters = Parameters { quorum: 1, ..Parameters::plain(&mut rng, Millis(1000)) };
+    let (mut world, run) = Run::start(parameters, rng, None, |host, _| host)?;
+    for voter in &run.roster.sentinels[1..] {
+        world.order(*voter, &format!("SENTINEL SET {NAME} down-after-milliseconds 600000"))?;
+    }
+    Ok((world, run))
+}
+
+/// Kills the master. As soon as the first sentinel is a candidate, the voters hear of [`LATER_EPOCH`].
+fn overtake_candidate(world: &mut World<'_>, run: &Run) -> Result<(), Broken> {
+    let (master, candidate) = (run.roster.nodes[0], run.roster.sentinels[0]);
+    world.inflict(Fault::Kill(master))?;
+    let is_candidate = |world: &World<'_>| {
+        rules::node(world, candidate).and_then(|node| node.watched(NAME)?.failover()).is_some()
+    };
+    world.run_to(Millis::from_secs(5), "a failover begins", is_candidate)?;
+
+    let sender = format!("{},{SENTINEL_PORT},{}", candidate.ip(), run.parameters.sentinels[0]);
+    let hello = format!("{sender},{LATER_EPOCH},{NAME},{},{PORT},0", master.ip());
+    for voter in &run.roster.sentinels[1..] {
+        world.order(*voter, &format!("PUBLISH __sentinel__:hello {hello}"))?;
+    }
+    Ok(())
+}
+
+/// Makes a sentinel vote for the second sentinel.
+fn vote_for_rival(world: &mut World<'_>, run: &Run, voter: HostId, epoch: u64) -> Result<(), Broken> {
+    let master = run.roster.nodes[0].ip();
+    let rival = &run.parameters.sentinels[1];
+    world.order(voter, &format!("SENTINEL is-master-down-by-addr {master} {PORT} {epoch} {rival}")).map(drop)
+}
+
+fn config_epoch(world: &World<'_>, run: &Run) -> Epoch {
+    let node = rules::node(world, run.roster.sentinels[0]).expect("the sentinel is up");
+    node.watched(NAME).expect("it monitors the master").config_epoch()
+}
+
+#[test]
+fn an_overtaken_candidate_is_elected_in_a_new_epoch() -> Result<(), Broken> {
+    let (mut world, run) = start()?;
+    overtake_candidate(&mut world, &run)?;
+    let is_promoted = |world: &World<'_>| config_epoch(world, &run) > Epoch(0);
+    world.run_to(ONE_ATTEMPT, "a replica is promoted", is_promoted)?;
+    assert_eq!(config_epoch(&world, &run), Epoch(LATER_EPOCH + 1));
+    Ok(())
+}
+
+#[test]
+fn an_overtaken_candidate_leaves_the_election_to_a_rival_in_a_newer_epoch() -> Result<(), Broken> {
+    let (mut world, run) = start()?;
+    overtake_candidate(&mut world, &run)?;
+    vote_for_rival(&mut world, &run, run.roster.sentinels[1], LATER_EPOCH)?;
+    world.run_for(ONE_ATTEMPT)?;
+    assert_eq!(config_epoch(&world, &run), Epoch(0));
+    Ok(())
+}
+
+#[test]
+fn an_overtaken_candidate_does_not_compete_with_the_leader_of_an_older_epoch() -> Result<(), Broken> {
+    let (mut world, run) = start()?;
+    for voter in &run.roster.sentinels[1..] {
+        vote_for_rival(&mut world, &run, *voter, 1)?;
+    }
+    // The first sentinel learns of epoch 1 from a hello, so it will stand in epoch 2.
+    world.run_for(Millis::from_secs(3))?;
+    overtake_candidate(&mut world, &run)?;
+    world.run_for(ONE_ATTEMPT)?;
+    assert_eq!(config_epoch(&world, &run), Epoch(0));
+    Ok(())
+}
