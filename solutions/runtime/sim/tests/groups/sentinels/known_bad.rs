@@ -12,11 +12,13 @@ use sim::{Fault, FaultPlan, HostId, World};
 
 use super::operations::{self, RANKS_LAST, REPLACED_AGAIN, SURVIVES};
 use super::parameters::Parameters;
-use super::play::{AGREED, CONF, DISCOVERED, EQUAL, LOSSLESS, REPLACED, Run, STAYS, WRITABLE, play};
+use super::play::{AGREED, CONF, DISCOVERED, Defect, EQUAL, LOSSLESS, REPLACED, Run, STAYS, WRITABLE, play};
 
 pub(crate) const CASES: &[Case] = &[
-    case(ONE_VOTE, &["5.1/vote-not-saved"], 70..1000, any_run),
-    case(ONE_VOTE, &[], 15..1000, lying_disks),
+    case(ONE_VOTE, &["5.1/vote-not-saved"], 0..5, |seed| {
+        voter_restarts_between_rivals(seed, |host, _| host.without_checks())
+    }),
+    case(ONE_VOTE, &[], 0..5, lying_disks),
     case(MAJORITY, &["5.2/majority-among-survivors"], 0..5, |seed| split_up(seed, &[])),
     case(ONE_LEADER, &["5.2/majority-among-survivors"], 0..5, |seed| split_up(seed, &[MAJORITY])),
     case(ONE_CLAIM, &["5.2/majority-among-survivors"], 0..5, |seed| split_up(seed, &[MAJORITY, ONE_LEADER])),
@@ -40,10 +42,10 @@ pub(crate) const CASES: &[Case] = &[
 
 /// Each range begins at the seed that found the bug.
 pub(crate) const REDIS_BUGS: &[Case] = &[
-    case(HAS_DATA, &["lineage/compares-any-offsets"], 10..310, operated),
+    case(HAS_DATA, &["lineage/compares-any-offsets"], 48..348, operated),
     case(ONE_HISTORY, &["lineage/compares-any-offsets"], 0..5, old_history_is_ahead),
     case(RANKS_LAST, &["lineage/priority-before-sync"], 83..383, operated),
-    case(LEGAL, &["restart/trusts-old-info"], 132..432, operated),
+    case(LEGAL, &["restart/trusts-old-info"], 142..442, operated),
     case(SURVIVES, &["restart/ignores-lost-data"], 0..300, operated),
     case(SURVIVES, &["restart/copies-empty-master"], 0..300, operated),
     case(AGREED, &["restart/outage-begins-late"], 0..5, master_becomes_a_replica),
@@ -77,7 +79,7 @@ fn operated(seed: u64) -> Result<(), Broken> {
 
 /// Simulates a sentinel that does not wait for `fsync`, by a disk that reports each sync too early.
 fn lying_disks(seed: u64) -> Result<(), Broken> {
-    play(seed, None, |host, seed| host.with_lying_disk((Millis(100), Millis(600)), seed)).map(drop)
+    voter_restarts_between_rivals(seed, |host, seed| host.with_lying_disk((Millis(100), Millis(600)), seed))
 }
 
 // Hosts of the group that `started` returns.
@@ -95,6 +97,35 @@ fn started(seed: u64, quorum: usize) -> Result<(World<'static>, Run), Broken> {
 
 fn is_master(world: &World<'_>, host: HostId) -> bool {
     rules::node(world, host).is_some_and(|node| *node.role() == Role::Master)
+}
+
+/// Two candidates that cannot reach each other stand in epoch 1. The third sentinel votes for the first,
+/// restarts, and is then asked by the second.
+fn voter_restarts_between_rivals(seed: u64, defect: Defect) -> Result<(), Broken> {
+    let mut rng = Rng::new(seed);
+    let parameters = Parameters { quorum: 1, ..Parameters::plain(&mut rng, Millis(1000)) };
+    let (mut world, run) = Run::start(parameters, rng, None, defect)?;
+    let [first, second, voter] = run.roster.sentinels[..] else { panic!("three sentinels") };
+    world.order(voter, &format!("SENTINEL SET {NAME} down-after-milliseconds 600000"))?;
+    world.run_for(Millis::from_secs(1))?;
+
+    // Without nodes, no hello gets around the partition, and no failover ends the election.
+    let mut faults = Fault::between(&[second], &[first, voter], Fault::Cut);
+    faults.extend([MASTER, REPLICA, SIBLING].map(Fault::Kill));
+    faults.into_iter().try_for_each(|fault| world.inflict(fault))?;
+    let is_candidate = |world: &World<'_>| {
+        rules::node(world, first).and_then(|node| node.watched(NAME)?.failover()).is_some()
+    };
+    world.run_to(Millis::from_secs(5), "a failover begins", is_candidate)?;
+
+    // The voter learns of the epoch first. Otherwise it would save its vote together with the new epoch.
+    world.order(voter, &run.hello_with_epoch(1))?;
+    let has_voted = |_: &World<'_>| run.audit.borrow_mut().take_newest_voter() == Some(voter);
+    world.run_to(Millis::from_secs(1), "the voter votes", has_voted)?;
+    for fault in [Fault::Kill(voter), Fault::Kill(first), Fault::Restart(voter), Fault::Heal(second, voter)] {
+        world.inflict(fault)?;
+    }
+    world.run_for(Millis::from_secs(9))
 }
 
 /// The master dies while no sentinel reaches another, and two of them reach one replica each.

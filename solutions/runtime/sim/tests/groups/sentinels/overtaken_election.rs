@@ -2,7 +2,7 @@
 
 use core_types::{Broken, Epoch, Millis, Rng};
 use sim::nodes::sentinels::NAME;
-use sim::nodes::{PORT, SENTINEL_PORT, rules};
+use sim::nodes::{PORT, rules};
 use sim::{Fault, HostId, World};
 
 use super::parameters::Parameters;
@@ -27,17 +27,15 @@ fn start() -> Result<(World<'static>, Run), Broken> {
 
 /// Kills the master. As soon as the first sentinel is a candidate, the voters hear of [`LATER_EPOCH`].
 fn overtake_candidate(world: &mut World<'_>, run: &Run) -> Result<(), Broken> {
-    let (master, candidate) = (run.roster.nodes[0], run.roster.sentinels[0]);
-    world.inflict(Fault::Kill(master))?;
+    let candidate = run.roster.sentinels[0];
+    world.inflict(Fault::Kill(run.roster.nodes[0]))?;
     let is_candidate = |world: &World<'_>| {
         rules::node(world, candidate).and_then(|node| node.watched(NAME)?.failover()).is_some()
     };
     world.run_to(Millis::from_secs(5), "a failover begins", is_candidate)?;
 
-    let sender = format!("{},{SENTINEL_PORT},{}", candidate.ip(), run.parameters.sentinels[0]);
-    let hello = format!("{sender},{LATER_EPOCH},{NAME},{},{PORT},0", master.ip());
     for voter in &run.roster.sentinels[1..] {
-        world.order(*voter, &format!("PUBLISH __sentinel__:hello {hello}"))?;
+        world.order(*voter, &run.hello_with_epoch(LATER_EPOCH))?;
     }
     Ok(())
 }

@@ -145,6 +145,14 @@ impl Run {
         Ok((world, Run { parameters, roster, audit, rng, tally: Tally::default() }))
     }
 
+    /// The command that delivers a hello of the first sentinel, with this current epoch.
+    pub(crate) fn hello_with_epoch(&self, epoch: u64) -> String {
+        let sender =
+            format!("{},{SENTINEL_PORT},{}", self.roster.sentinels[0].ip(), self.parameters.sentinels[0]);
+        let master = format!("{NAME},{},{PORT}", self.roster.nodes[0].ip());
+        format!("PUBLISH __sentinel__:hello {sender},{epoch},{master},0")
+    }
+
     /// Kills the master, which stays down until the final repair.
     pub(crate) fn only_the_master_dies(&mut self, world: &mut World<'_>) -> Result<(), Broken> {
         let end = world.now() + Millis(self.rng.between(200, 1500));
