@@ -14,6 +14,8 @@ pub const REPLICA_COMMANDS: &str = "replicas ordered about";
 pub const SENTINELS: &str = "sentinels";
 /// Sentinel groups with an operator's commands.
 pub const SENTINEL_OPERATIONS: &str = "sentinel operations";
+/// Sentinels whose masters die together.
+pub const MANY_GROUPS: &str = "many groups";
 /// Routine operations, compared with Redis 7.0.
 pub const ORDINARY_OPERATIONS: &str = "ordinary operations";
 
@@ -74,4 +76,7 @@ pub(crate) const KEPT: &[(&str, u64)] = &[
     // An old master restarted twice, and looked foreign because it no longer reported its ID's parent.
     // Test: `an_old_master_that_restarts_twice_outranks_a_moved_replica`.
     (SENTINEL_OPERATIONS, 2_027_010_800_669),
+    // With slow disks, hellos outran the vote requests, so candidates that each took a new epoch were refused
+    // again and again. Test: `an_overtaken_candidate_is_elected_in_the_later_epoch`.
+    (MANY_GROUPS, 2_027_010_800_032),
 ];

@@ -25,18 +25,34 @@ impl Sentinel {
         let Some(failover) = &master.failover else { return };
         let is_overtaken = failover.stage == Stage::WaitElection && failover.epoch < self.current_epoch;
         let is_still_needed = master.odown_since.is_some() || master.handover.is_some();
-
-        // A new attempt overtakes the other groups' attempts in turn. Without a time limit, two groups whose
-        // voters never agree would raise the epoch for ever.
-        let is_in_time = self.now.since(master.failover_began) < self.periods.election_timeout;
-
-        let may_stand = is_overtaken && is_still_needed && is_in_time;
-        if may_stand && self.knows_outcome(name, failover) && !self.is_rival_ahead(name) {
-            self.begin_attempt(name, false);
-            self.ask_others(name, true);
-            // Cast our own vote now, before the next group's attempt raises the epoch again.
-            self.drive_failover(name);
+        if !is_overtaken
+            || !is_still_needed
+            || !self.knows_outcome(name, failover)
+            || self.is_rival_ahead(name)
+        {
+            return;
         }
+
+        // Each group has its own votes, so all overtaken groups can share the current epoch. If each took a
+        // new one, they would overtake each other again. But a first attempt that waits in the current epoch
+        // may have split its vote, and can stand again only once it is overtaken too.
+        if self.has_first_attempt_in_current_epoch() {
+            self.take_next_epoch(name);
+        }
+        self.begin_attempt(name, false);
+        self.ask_others(name, true);
+
+        // Cast our own vote now, before another group's attempt raises the epoch.
+        self.drive_failover(name);
+    }
+
+    fn has_first_attempt_in_current_epoch(&self) -> bool {
+        self.masters.values().any(|master| {
+            master.failover.as_ref().is_some_and(|failover| {
+                let is_first = failover.since == master.failover_began;
+                failover.stage == Stage::WaitElection && is_first && failover.epoch == self.current_epoch
+            })
+        })
     }
 
     /// Whether enough sentinels to elect a leader have answered the request of this attempt. Only answers

@@ -50,27 +50,31 @@ impl Sentinel {
         self.log(LogLevel::Warning, text);
     }
 
-    /// Starts a failover. A `forced` one comes from an operator, and needs no votes.
+    /// Starts a failover in a new epoch. A `forced` one comes from an operator, and needs no votes.
     pub(crate) fn start_failover(&mut self, name: &str, forced: bool) {
         let now = self.now;
         let saves_data = !forced && self.survivor(name).is_some();
         let master = self.master_mut(name);
         master.failover_saves_data = saves_data;
         master.failover_began = now;
+        self.take_next_epoch(name);
         self.begin_attempt(name, forced);
     }
 
-    /// Becomes a candidate in a new epoch.
-    pub(super) fn begin_attempt(&mut self, name: &str, forced: bool) {
+    pub(super) fn take_next_epoch(&mut self, name: &str) {
         self.current_epoch = self.current_epoch.next();
+        self.save();
+        self.new_epoch(name);
+    }
+
+    /// Becomes a candidate in the current epoch.
+    pub(super) fn begin_attempt(&mut self, name: &str, forced: bool) {
         let attempt = Attempt::begins(self.now, &mut self.rng);
         let failover = Failover::new(self.now, self.current_epoch, forced);
         let master = self.master_mut(name);
         (master.lacked_info, master.attempt) = (false, attempt);
         master.failover = Some(failover);
         let key = master.key;
-        self.save();
-        self.new_epoch(name);
         self.event(LogLevel::Warning, "+try-failover", key, "");
     }
 

@@ -32,7 +32,7 @@ mod several_masters;
 mod short_timeout;
 
 use sim::family;
-use sim::regression_seeds::{SENTINEL_OPERATIONS, SENTINELS};
+use sim::regression_seeds::{MANY_GROUPS, SENTINEL_OPERATIONS, SENTINELS};
 
 const SEEDS: u64 = 40;
 
@@ -56,7 +56,7 @@ fn data_survives_operator_commands_and_lost_disks() {
 
 #[test]
 fn masters_that_die_together_are_all_replaced() {
-    let report = family::check_share("many groups", 2, (100, "SIM_GROUP_SEEDS"), many_groups::play);
+    let report = family::check_share(MANY_GROUPS, 1, (100, "SIM_GROUP_SEEDS"), many_groups::play);
     report.require("masters replaced", 20);
 }
 

@@ -53,12 +53,12 @@ fn config_epoch(world: &World<'_>, run: &Run) -> Epoch {
 }
 
 #[test]
-fn an_overtaken_candidate_is_elected_in_a_new_epoch() -> Result<(), Broken> {
+fn an_overtaken_candidate_is_elected_in_the_later_epoch() -> Result<(), Broken> {
     let (mut world, run) = start()?;
     overtake_candidate(&mut world, &run)?;
     let is_promoted = |world: &World<'_>| config_epoch(world, &run) > Epoch(0);
     world.run_to(ONE_ATTEMPT, "a replica is promoted", is_promoted)?;
-    assert_eq!(config_epoch(&world, &run), Epoch(LATER_EPOCH + 1));
+    assert_eq!(config_epoch(&world, &run), Epoch(LATER_EPOCH));
     Ok(())
 }
 
