@@ -2,6 +2,7 @@
 
 use core_types::{Endpoint, Epoch, Millis, Offset, RunId};
 
+use super::data_lineage::DataOrigin;
 use super::links::Link;
 use super::master_restart::LastSeen;
 use super::restart_info::Storage;
@@ -55,10 +56,7 @@ pub(crate) struct Instance {
     pub(crate) loading: bool,
     /// Whether the instance is running a `FAILOVER` command. `None` if unknown or unsupported.
     pub(crate) failing_over: Option<bool>,
-    /// Set for a replica that has been seen with other data than the group's.
-    pub(crate) foreign: bool,
-    /// The master has listed this replica, which has not reported its data yet.
-    pub(crate) is_new: bool,
+    pub(crate) origin: DataOrigin,
     // Reported by a replica.
     pub(crate) its_master: Option<Endpoint>,
     pub(crate) its_master_since: Millis,
@@ -76,7 +74,17 @@ pub(crate) struct Instance {
     // Reported by another sentinel.
     pub(crate) greeted_at: Millis,
     pub(crate) vote: Option<(RunId, Epoch)>,
+    pub(crate) last_answer: Option<Answer>,
     pub(crate) asked_to_end_script: bool,
+}
+
+/// Another sentinel's reply to `is-master-down-by-addr`. A refusal does not say which request it refuses.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Answer {
+    /// The epoch in the request.
+    pub(crate) epoch: Epoch,
+    /// When the reply arrived.
+    pub(crate) at: Millis,
 }
 
 impl Instance {
@@ -107,8 +115,7 @@ impl Instance {
             storage: Storage::default(),
             loading: false,
             failing_over: None,
-            foreign: false,
-            is_new: false,
+            origin: DataOrigin::default(),
             its_master: None,
             its_master_since: now,
             link_up: false,
@@ -121,6 +128,7 @@ impl Instance {
             given_up: false,
             greeted_at: now,
             vote: None,
+            last_answer: None,
             asked_to_end_script: false,
         }
     }
@@ -218,7 +226,7 @@ pub(crate) struct Master {
     /// This sentinel's vote. The ballot's current epoch is synchronised with the sentinel's for each request.
     pub(crate) ballot: Ballot,
     pub(crate) failover: Option<Failover>,
-    /// When the failover began.
+    /// When the failover began. A candidate that stands again keeps this time.
     pub(crate) failover_began: Millis,
     /// The last failover began because the master had restarted without its data.
     pub(crate) failover_saves_data: bool,

@@ -219,7 +219,7 @@ fn replicas_with_one_replication_id_are_ranked_by_offset() {
             bench.extra_info.insert(port, data + "slave_priority:100\r\ndb0:keys=1\r\n");
             bench.sentinel.add_replica(NAME, Endpoint::new("localhost", port)).expect("it is new")
         });
-        bench.sentinel.instance_mut(replicas[0]).foreign = is_flagged;
+        bench.sentinel.instance_mut(replicas[0]).origin.foreign = is_flagged;
         bench.run(Millis::from_secs(3));
         assert_eq!(bench.masters.get(&REPLICA), Some(&None), "the first replica is not promoted: {case}");
     }
@@ -503,7 +503,7 @@ fn a_reply_on_a_shared_link_reaches_only_the_group_that_has_asked() {
     let mut bench = bench_with_peer();
     for group in GROUPS {
         let peer = bench.sentinel.masters[group].sentinels[0];
-        bench.sentinel.send(peer, super::links::Asked::Opinion, &["SENTINEL"]);
+        bench.sentinel.send(peer, super::links::Asked::Opinion(Epoch(1)), &["SENTINEL"]);
     }
     bench.sentinel.reset(NAME);
     bench.hello(NAME, 'a', PEER);
