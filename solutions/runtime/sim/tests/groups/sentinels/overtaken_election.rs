@@ -25,15 +25,18 @@ fn start() -> Result<(World<'static>, Run), Broken> {
     Ok((world, run))
 }
 
-/// Kills the master. As soon as the first sentinel is a candidate, the voters hear of [`LATER_EPOCH`].
-fn overtake_candidate(world: &mut World<'_>, run: &Run) -> Result<(), Broken> {
+/// Kills the master, and returns as soon as the first sentinel is a candidate.
+fn begin_election(world: &mut World<'_>, run: &Run) -> Result<(), Broken> {
     let candidate = run.roster.sentinels[0];
     world.inflict(Fault::Kill(run.roster.nodes[0]))?;
     let is_candidate = |world: &World<'_>| {
         rules::node(world, candidate).and_then(|node| node.watched(NAME)?.failover()).is_some()
     };
-    world.run_to(Millis::from_secs(5), "a failover begins", is_candidate)?;
+    world.run_to(Millis::from_secs(5), "a failover begins", is_candidate).map(drop)
+}
 
+/// Tells the voters of [`LATER_EPOCH`].
+fn overtake_candidate(world: &mut World<'_>, run: &Run) -> Result<(), Broken> {
     for voter in &run.roster.sentinels[1..] {
         world.order(*voter, &run.hello_with_epoch(LATER_EPOCH))?;
     }
@@ -55,6 +58,7 @@ fn config_epoch(world: &World<'_>, run: &Run) -> Epoch {
 #[test]
 fn an_overtaken_candidate_is_elected_in_the_later_epoch() -> Result<(), Broken> {
     let (mut world, run) = start()?;
+    begin_election(&mut world, &run)?;
     overtake_candidate(&mut world, &run)?;
     let is_promoted = |world: &World<'_>| config_epoch(world, &run) > Epoch(0);
     world.run_to(ONE_ATTEMPT, "a replica is promoted", is_promoted)?;
@@ -65,8 +69,9 @@ fn an_overtaken_candidate_is_elected_in_the_later_epoch() -> Result<(), Broken> 
 #[test]
 fn an_overtaken_candidate_leaves_the_election_to_a_rival_in_a_newer_epoch() -> Result<(), Broken> {
     let (mut world, run) = start()?;
+    begin_election(&mut world, &run)?;
+    vote_for_rival(&mut world, &run, run.roster.sentinels[1], 2)?;
     overtake_candidate(&mut world, &run)?;
-    vote_for_rival(&mut world, &run, run.roster.sentinels[1], LATER_EPOCH)?;
     world.run_for(ONE_ATTEMPT)?;
     assert_eq!(config_epoch(&world, &run), Epoch(0));
     Ok(())
@@ -80,6 +85,7 @@ fn an_overtaken_candidate_does_not_compete_with_the_leader_of_an_older_epoch() -
     }
     // The first sentinel learns of epoch 1 from a hello, so it will stand in epoch 2.
     world.run_for(Millis::from_secs(3))?;
+    begin_election(&mut world, &run)?;
     overtake_candidate(&mut world, &run)?;
     world.run_for(ONE_ATTEMPT)?;
     assert_eq!(config_epoch(&world, &run), Epoch(0));
