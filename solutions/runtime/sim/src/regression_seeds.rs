@@ -79,4 +79,7 @@ pub(crate) const KEPT: &[(&str, u64)] = &[
     // With slow disks, hellos outran the vote requests, so candidates that each took a new epoch were refused
     // again and again. Test: `an_overtaken_candidate_is_elected_in_the_later_epoch`.
     (MANY_GROUPS, 2_027_010_800_032),
+    // Two replicas had copied an emptied node, and the run ID decided although one was ahead.
+    // Test: `empty_replicas_of_equal_priority_are_ranked_by_offset`.
+    (SENTINEL_OPERATIONS, 2_027_011_101_011),
 ];

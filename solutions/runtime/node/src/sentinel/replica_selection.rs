@@ -134,7 +134,10 @@ impl Sentinel {
         let replicas: Vec<Replica> = ineligible.iter().map(describe).collect();
         let Shortlist { mut groups, ineligible: empty } = shortlist(&no_lineage, &replicas);
         groups.iter_mut().flatten().for_each(|(index, _)| *index = ineligible[*index].0);
-        let empty: Vec<_> = empty.iter().map(|(index, _)| (ineligible[*index].0, Offset(0))).collect();
+
+        // Among empty replicas no data are at stake, so their offsets decide as in Redis.
+        let empty: Vec<_> =
+            empty.iter().map(|(index, _)| (ineligible[*index].0, replicas[*index].data.offset)).collect();
         self.best_of(name, trigger, &groups).or_else(|| self.best_in(name, trigger, &empty))
     }
 

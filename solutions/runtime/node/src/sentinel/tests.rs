@@ -243,6 +243,23 @@ fn empty_replicas_with_one_replication_id_are_ranked_by_priority() {
 }
 
 #[test]
+fn empty_replicas_of_equal_priority_are_ranked_by_offset() {
+    let mut bench = Bench::new(1);
+    bench.extra_info.insert(MASTER, format!("master_replid:{}\r\ndb0:keys=1\r\n", "a".repeat(40)));
+    bench.run(Millis(500));
+    bench.kill();
+    bench.link_status = "master_link_status:down\r\nmaster_link_down_since_seconds:-1\r\n";
+    // The second replica is ahead, and would lose a tie by its run ID.
+    for (port, offset) in [(REPLICA, 100), (REPLICA + 1, 200)] {
+        let data = format!("master_replid:{}\r\nslave_repl_offset:{offset}\r\n", "b".repeat(40));
+        bench.extra_info.insert(port, data + "slave_priority:100\r\n");
+        bench.sentinel.add_replica(NAME, Endpoint::new("localhost", port)).expect("it is new");
+    }
+    bench.run(Millis::from_secs(3));
+    assert_eq!(bench.masters.get(&(REPLICA + 1)), Some(&None));
+}
+
+#[test]
 fn an_empty_first_snapshot_does_not_outrank_an_append_only_file() {
     let id = format!("master_replid:{}\r\n", "a".repeat(40));
     let mut bench = Bench::new(1);
