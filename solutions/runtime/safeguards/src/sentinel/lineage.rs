@@ -168,9 +168,10 @@ pub const NOT_ACCEPTED_PRIORITY: u32 = i32::MAX.unsigned_abs();
 /// The `slave_priority` that a replica reports in `INFO`. Redis Sentinel ignores replication IDs, so the
 /// priority is the only way to make it prefer other replicas.
 ///
-/// An empty replica reports offset 1, which ranks it last unless its priority is better than the default of
-/// 100. So it reports at least 100. A replica whose position was not accepted may have any offset, so it
-/// reports [`NOT_ACCEPTED_PRIORITY`]. Priority 0 always stays 0.
+/// An empty replica reports offset 1, which ranks it behind every replica that has received part of the
+/// stream, unless its priority is better than the default of 100. So it reports at least 100. A replica whose
+/// position was not accepted may have any offset, so it reports [`NOT_ACCEPTED_PRIORITY`]. Priority 0 always
+/// stays 0.
 pub fn advertised_priority(configured: u32, state: SyncState) -> u32 {
     // <safeguard lineage advertised_priority>
     match state {
