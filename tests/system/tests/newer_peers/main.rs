@@ -42,9 +42,9 @@
 //!   that `ha-server` has, even with newer options (`SET … IFEQ`, `BITOP DIFF`, `AGGREGATE COUNT`,
 //!   `MOVE … REPLACE`), and so does loading an append-only file. Its own clients cannot use these options. At
 //!   any other write, such as `HEXPIRE` or `MSETEX`, it [halts](#what-a-replica-cannot-apply).
-//! - **`ZINTERSTORE` of an infinite score with weight 0.** Valkey 9.2 counts that product as 0 in every
-//!   input, and Redis and `ha-server` only in the smallest one. A replica computes the result itself, so
-//!   behind such a master it can store a different score, as an older Valkey replica does.
+//! - **`ZINTERSTORE` of an infinite score with weight 0.** Valkey 9.2 counts infinity times 0 as 0 in
+//!   every input, and Redis and `ha-server` only in the smallest one. A replica computes the result itself,
+//!   so behind such a master it can store a different score, as an older Valkey replica does.
 //! - **`WAIT` after a read.** In Redis 7.0 and `ha-server`, `WAIT` also covers what the client has read. In
 //!   Redis 8 and Valkey 9 it covers the stream only up to the client's own last write.
 //! - **Several databases in a cluster** (Valkey 9). An `ha-server` cluster node has only database 0.
