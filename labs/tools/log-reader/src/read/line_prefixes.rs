@@ -28,12 +28,12 @@ pub(crate) fn unwrap_json(text: &str) -> Option<String> {
     Some(format!("{}{source} {}", &text[..start], find_line(&object).or_else(other_text)?))
 }
 
-/// If the server's line is a quoted field of a CSV row, moves the fields after it in front of it. They are not
-/// part of its message, and one of them may name its source.
+/// If the server's line is a quoted field of a CSV row, moves the fields after it in front of it. They are
+/// not part of its message, and one of them may name its source.
 pub(crate) fn with_line_as_last_field(text: &str) -> Option<String> {
     let earlier_fields = line::parse(text)?.prefix.strip_suffix('"')?;
     let rest = &text[earlier_fields.len() + 1..];
-    // A quote inside a field is doubled, so the field ends at the first separator after an odd number of them.
+    // A quote inside a field is doubled, so the field ends at a separator after an odd number of quotes.
     let mut is_inside = true;
     let end = rest.find(|ch| {
         is_inside ^= ch == '"';
