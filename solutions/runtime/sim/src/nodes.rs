@@ -377,6 +377,8 @@ impl NodeHost {
 impl Host for NodeHost {
     fn handle(&mut self, input: Input<'_>, io: &mut Io<'_, '_>) {
         let now = io.now();
+        let was_blocked = self.node.is_blocked();
+        let last_vote = Wiretap::last_vote(&self.node);
         match input {
             Input::Start => {
                 if let Some((name, text)) = self.installed.take() {
@@ -440,6 +442,11 @@ impl Host for NodeHost {
             }
         }
         self.serve(io);
+
+        // A blocked node defers a vote request, and decides during whichever input ends the block.
+        if let Some(wiretap) = self.wiretap.as_mut().filter(|_| was_blocked) {
+            wiretap.note_vote_since(&self.node, last_vote);
+        }
     }
 
     fn next_deadline(&self) -> Option<Millis> {

@@ -30,6 +30,8 @@ pub(crate) const KEPT: &[(&str, u64)] = &[
     // A manual failover request arrived after the repair, and the master's pause exceeded `repl-timeout`.
     // Test: `a_cluster_has_not_converged_during_a_manual_failover`.
     (CLUSTERS, 3_000_032),
+    // A vote request arrived during `MIGRATE`, and the audit did not see the voter's later decision.
+    (CLUSTERS, 2_027_010_900_128),
     // A replica timed out, and the rest of its snapshot was sent while the connection closed.
     // Test: `a_dropped_replica_does_not_count_for_min_replicas_to_write`.
     (TOPOLOGIES, 18_000_098),

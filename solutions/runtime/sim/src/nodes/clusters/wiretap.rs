@@ -102,19 +102,31 @@ impl Wiretap {
         conn: Conn,
         bytes: &[u8],
     ) {
-        let last_vote = |node: &Node| node.cluster_view().map(|view| view.last_vote_epoch());
-        let decoder = self.incoming.entry(conn).or_insert_with(|| Decoder::new(LONGEST_MESSAGE));
+        let mut decoder = self.incoming.remove(&conn).unwrap_or_else(|| Decoder::new(LONGEST_MESSAGE));
         decoder.feed(bytes);
         let mut rest = bytes;
         while !rest.is_empty() {
             let after_packet = if let Ok(Some(_)) = decoder.next() { decoder.held() } else { 0 };
             let (piece, after) = rest.split_at(rest.len() - after_packet);
-            let before = last_vote(node);
+            let before = Wiretap::last_vote(node);
             node.receive(now, id, piece);
-            if last_vote(node) > before {
-                self.ballots.extend(Ballot::of(node));
-            }
+            self.note_vote_since(node, before);
             rest = after;
+        }
+        self.incoming.insert(conn, decoder);
+    }
+
+    /// The epoch of the node's last vote. `None` outside a cluster.
+    pub(in crate::nodes) fn last_vote(node: &Node) -> Option<Epoch> {
+        node.cluster_view().map(|view| view.last_vote_epoch())
+    }
+
+    /// Records the node's view, if it has decided to vote since its last vote was in the epoch `before`.
+    pub(in crate::nodes) fn note_vote_since(&mut self, node: &Node, before: Option<Epoch>) {
+        let last_vote = Wiretap::last_vote(node);
+        let is_recorded = self.ballots.last().map(|ballot| ballot.epoch) == last_vote;
+        if last_vote > before && !is_recorded {
+            self.ballots.extend(Ballot::of(node));
         }
     }
 
