@@ -91,8 +91,10 @@ fn the_warnings_of_a_healthy_node_are_not_shown() {
 #[test]
 fn a_long_stall_is_shown_with_its_entry() {
     for stall in [
-        "Event loop cycle off-CPU: took 6100000us, 6090000us off-CPU, 0 commands",
-        "Slow command off-CPU (starvation): took 6100000us, at least 6090000us off-CPU (up to 6090100us)",
+        "Event loop cycle off-CPU: took 6100000us, 6090000us off-CPU, 0 commands, \
+         0 involuntary / 0 voluntary context switches",
+        "Slow command off-CPU (starvation): took 6100000us, at least 6090000us off-CPU (up to 6090100us), \
+         41 involuntary / 0 voluntary context switches",
     ] {
         let text = account(&[("a", warnings('M', &[(7, stall)]))]);
         assert!(text.contains(stall) && text.contains("troubleshooting.html#off-cpu"), "{text}");
