@@ -1,14 +1,15 @@
-//! Tracks every client write: whether it was acknowledged, refused or lost.
+//! Tracks every write of a scene's clients: whether it was acknowledged, refused or lost.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use core_types::{ArgsBuf, Frame, Millis};
+use core_types::{Frame, Millis};
 use sim::nodes::rules;
 use sim::{HostId, World};
 
 use crate::roster::{Host, Roster};
 use crate::state::Name;
+use crate::typed_writes::Key;
 
 /// A write and its outcome.
 pub(crate) struct Write {
@@ -106,31 +107,30 @@ impl Ledger {
         held.map(|write| write.key.clone()).collect()
     }
 
-    /// Notes a command that the reader has typed. A key that the reader deletes does not count as lost.
-    pub(crate) fn withdraw(&mut self, command: &ArgsBuf) {
-        let args = command.as_args();
-        if args.is(0, "get") || args.is(0, "set") {
-            return;
-        }
-        let all = args.is(0, "flushall") || args.is(0, "flushdb");
-        for write in self.writes.iter_mut().filter(|write| write.can_be_lost()) {
-            write.withdrawn = all || args.iter().skip(1).any(|arg| arg == write.key.as_bytes());
+    /// Notes keys that the reader has deleted or given an expiry. Their writes do not count as lost.
+    pub(crate) fn withdraw(&mut self, keys: &[Key]) {
+        for (_, name) in keys.iter().filter(|(db, _)| *db == 0) {
+            if let Some(write) = self.writes.iter_mut().find(|write| write.key.as_bytes() == name) {
+                write.withdrawn |= write.lost.is_none();
+            }
         }
     }
 
-    /// Finds acknowledged writes in `range` that no host stores, marks them as lost, and returns their keys.
+    /// Finds acknowledged writes in `range` that no host stores, and marks them as lost. Returns the index
+    /// and the key of each.
     pub(crate) fn find_lost(
         &mut self,
         now: Millis,
         range: Range<usize>,
         world: &World<'_>,
         roster: &Roster,
-    ) -> Vec<String> {
+    ) -> Vec<(usize, String)> {
         let mut lost = Vec::new();
-        for write in self.writes[range].iter_mut().filter(|write| write.can_be_lost()) {
-            if write.is_missing(world, roster) {
+        for index in range {
+            let write = &mut self.writes[index];
+            if write.can_be_lost() && write.is_missing(world, roster) {
                 write.lost = Some(now);
-                lost.push(write.key.clone());
+                lost.push((index, write.key.clone()));
             }
         }
         lost

@@ -59,6 +59,9 @@
 //! - `links`: changes to one direction of a link. `cut` is true or false, and `ms` is null when the delay is
 //!   removed.
 //! - `writes`: identified by `key`. A write is listed again if it is answered or lost later than `after`.
+//! - `typed`, if there are any: the writes that `ask` has sent and that have a reply, identified by `act`.
+//!   `lost` is the time at which the last copy was lost, and `untracked` the time from which the engine
+//!   cannot tell. A transaction is one write.
 //! - `keys`, only if the request has `"keys": true`: the keys that were `added` to the memory of a `host`, or
 //!   `removed` from it.
 //! - `transfers`, also only with `"keys": true`: the progress of each full synchronisation, by its `number`.
@@ -111,7 +114,7 @@
 //!   action on them.
 //! - `simulation` advances time and performs the acts.
 //! - `observer` records the `state` and the `keys` of each host, the `messages`, the `transfers`, the writes
-//!   (in the `ledger`) and the `moments`.
+//!   (in the `ledger` and in `typed_writes`) and the `moments`.
 //! - `response` serialises the requested part of the run, and `summary` only its outcome.
 //! - [`stepper`] plays a run event by event, for a caller that reacts to the events.
 
@@ -140,6 +143,7 @@ pub mod stepper;
 mod summary;
 mod terminal;
 mod transfers;
+mod typed_writes;
 #[cfg(target_arch = "wasm32")]
 mod wasm;
 

@@ -48,14 +48,17 @@ impl Moments {
         self.holds.retain(|(name, other)| !names.contains(name) || other != about);
     }
 
-    /// Reports acknowledged writes that no node has any more.
-    pub(crate) fn lost(&mut self, now: Millis, keys: &[String]) {
-        let text = match keys {
+    /// Reports acknowledged writes that no node has any more. Each has its index in the ledger, and its key.
+    pub(crate) fn lost(&mut self, now: Millis, writes: &[(usize, String)]) {
+        let count = writes.len();
+        let text = match writes {
             [] => return,
-            [one] => format!("The write {one} is lost: it was acknowledged, but no node has it now."),
-            [first, .., last] => format!(
-                "{} writes are lost, {first} to {last}: they were acknowledged, but no node has them now.",
-                keys.len()
+            [(_, one)] => format!("The write {one} is lost: it was acknowledged, but no node has it now."),
+            [(start, first), .., (end, last)] if end - start + 1 == count => format!(
+                "{count} writes are lost, {first} to {last}: they were acknowledged, but no node has them now."
+            ),
+            [(_, first), .., (_, last)] => format!(
+                "{count} of the writes from {first} to {last} are lost: they were acknowledged, but no node has them now."
             ),
         };
         self.report(now, "acknowledged-lost", None, text);

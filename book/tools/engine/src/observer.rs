@@ -22,6 +22,7 @@ use crate::roster::{Roster, Terminal};
 use crate::state::State;
 use crate::terminal;
 use crate::transfers::Transfers;
+use crate::typed_writes::TypedWrites;
 
 /// The terminal output for one act.
 #[derive(Serialize)]
@@ -39,6 +40,7 @@ pub(crate) struct Observer {
     pub(crate) states: Vec<State>,
     pub(crate) links: Links,
     pub(crate) ledger: Ledger,
+    pub(crate) typed: TypedWrites,
     /// `None` unless the request asks for the keys.
     pub(crate) keys: Option<Keys>,
     /// Recorded only together with the keys.
@@ -75,6 +77,7 @@ impl Observer {
             states: Vec::new(),
             links: Links::default(),
             ledger: Ledger::default(),
+            typed: TypedWrites::default(),
             transfers: keys.is_some().then(Transfers::default),
             keys,
             answers: Vec::new(),
@@ -102,6 +105,8 @@ impl Observer {
         }
         self.collect_answers(now, world, id);
         let Some(index) = self.roster.index_of(id) else { return };
+        let removed = self.typed.look(now, world, &self.roster, &self.roster.0[index]);
+        self.ledger.withdraw(&removed);
         self.read_terminal(now, world, index);
         let last = self.last[index].as_ref();
         let host = &self.roster.0[index];
@@ -189,6 +194,7 @@ impl Observer {
     }
 
     pub(crate) fn answer(&mut self, now: Millis, act: usize, text: String) {
+        self.typed.abandon(act);
         self.answers.push(Answer { at: now.0, act, text });
     }
 }
@@ -215,6 +221,11 @@ impl Observer {
         }
     }
 
+    /// Records a command that the reader is about to type at any host, in case it is a write.
+    pub(crate) fn expect_command(&mut self, world: &World<'_>, act: usize, args: &ArgsBuf) {
+        self.typed.expect(act, args, world, &self.roster);
+    }
+
     /// Records a command that the reader is about to type at a node. Returns true if it interrupts another.
     pub(crate) fn expect_reply(&mut self, now: Millis, id: HostId, act: usize, args: &ArgsBuf) -> bool {
         let Some(index) = self.roster.index_of(id) else { return false };
@@ -228,10 +239,16 @@ impl Observer {
         let host = &mut self.roster.0[index];
         let Some(Terminal(pending)) = &mut host.terminal else { return };
         let (is_open, reply) = world.get::<NodeHost>(host.id).map(NodeHost::terminal).unwrap_or_default();
-        let text = pending.as_ref().and_then(|(_, args)| terminal::show(args, reply));
-        if let Some(text) = text.or_else(|| (!is_open).then(|| "Error: Server closed the connection".into()))
-            && let Some((act, _)) = pending.take()
+        let closed = || (!is_open).then(|| Err("Error: Server closed the connection".to_string()));
+        if pending.is_some()
+            && let Some(reply) = terminal::decode(reply).or_else(closed)
+            && let Some((act, args)) = pending.take()
         {
+            match &reply {
+                Ok(frame) => self.typed.reply(now, act, frame, rules::node(world, host.id)),
+                Err(_) => self.typed.abandon(act),
+            }
+            let text = reply.map_or_else(|error| error, |frame| terminal::show_frame(&args, &frame));
             self.answers.push(Answer { at: now.0, act, text });
         }
         if !is_open {
@@ -271,6 +288,9 @@ impl Observer {
             match pending {
                 Pending::Ask(act) => {
                     let args = split_inline(said.command.as_bytes()).unwrap_or_default();
+                    let sender = self.roster.index(&self.roster.host_at(&said.to.host));
+                    let node = sender.and_then(|index| rules::node(world, self.roster.0[index].id));
+                    self.typed.reply(now, act, answer, node);
                     self.answer(now, act, terminal::show_frame(&args, answer));
                 }
                 Pending::Write(write) => {

@@ -23,6 +23,7 @@ use crate::scenes::{self, Setting, Setup};
 use crate::simulation::Simulation;
 use crate::state::State;
 use crate::transfers::Transfer;
+use crate::typed_writes;
 
 #[derive(Serialize)]
 struct Run<'a> {
@@ -34,6 +35,8 @@ struct Run<'a> {
     states: &'a [State],
     links: &'a [Link],
     writes: Vec<Write<'a>>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    typed: Vec<TypedWrite>,
     #[serde(skip_serializing_if = "Option::is_none")]
     keys: Option<&'a [KeyChange]>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -85,6 +88,15 @@ struct Write<'a> {
     outcome: &'static str,
     why: Option<&'a str>,
     lost: Option<u64>,
+}
+
+#[derive(Serialize)]
+struct TypedWrite {
+    act: usize,
+    answered: u64,
+    outcome: &'static str,
+    lost: Option<u64>,
+    untracked: Option<u64>,
 }
 
 #[derive(Serialize)]
@@ -153,6 +165,7 @@ pub(crate) fn run(simulation: &Simulation, play: &RunRequest) -> String {
         states: window.of(&seen.states, |state| state.at),
         links: window.of(&seen.links.changes, |link| link.at),
         writes: seen.ledger.writes.iter().filter_map(|write| window.write(write)).collect(),
+        typed: seen.typed.answered.iter().filter_map(|write| window.typed_write(write)).collect(),
         keys: seen.keys.as_ref().map(|keys| window.of(&keys.changes, |change| change.at)),
         transfers: seen.transfers.as_ref().map(|all| window.of(&all.changes, |change| change.at)),
         answers: window.of(&seen.answers, |answer| answer.at),
@@ -202,6 +215,17 @@ impl Window {
             },
             lost,
         })
+    }
+
+    /// The state of a typed write at the end of the window, if it has changed within the window.
+    fn typed_write(&self, write: &typed_writes::TypedWrite) -> Option<TypedWrite> {
+        let so_far = |at: Option<Millis>| at.filter(|at| *at <= self.until).map(|at| at.0);
+        let answered = write.answered.0;
+        let lost = so_far(write.lost);
+        let untracked = so_far(write.untracked);
+        let has_changed = [Some(answered), lost, untracked].into_iter().flatten().any(|at| self.has(at));
+        let outcome = if write.is_refused { "refused" } else { "acknowledged" };
+        has_changed.then_some(TypedWrite { act: write.act, answered, outcome, lost, untracked })
     }
 }
 

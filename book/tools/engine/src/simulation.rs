@@ -266,7 +266,7 @@ impl Simulation {
             self.observer.borrow_mut().answer(self.now, index, text.into());
             return Ok(());
         }
-        self.observer.borrow_mut().ledger.withdraw(args);
+        self.observer.borrow_mut().expect_command(&self.playback.world, index, args);
         if is_client {
             self.send((id, 0), command, args.clone())?;
             self.observer.borrow_mut().expect_answer(self.now, &self.playback.world, id, index);

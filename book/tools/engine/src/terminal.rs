@@ -34,12 +34,12 @@ pub(crate) fn refusal(command: &str, args: &ArgsBuf, client: bool) -> Option<&'s
 const CONNECTION_COMMANDS: [&str; 8] =
     ["auth", "client", "hello", "multi", "quit", "readonly", "reset", "select"];
 
-/// Decodes and formats a RESP reply, if it has arrived.
-pub(crate) fn show(args: &ArgsBuf, answer: &[u8]) -> Option<String> {
-    Some(match FrameDecoder::new().decode(&mut BytesMut::from(answer)) {
-        Ok(frame) => show_frame(args, &frame?),
-        Err(error) => format!("Error: {error}"),
-    })
+/// Decodes a RESP reply, if it has arrived. The error is the text to show.
+pub(crate) fn decode(reply: &[u8]) -> Option<Result<Frame, String>> {
+    FrameDecoder::new()
+        .decode(&mut BytesMut::from(reply))
+        .map_err(|error| format!("Error: {error}"))
+        .transpose()
 }
 
 pub(crate) fn show_frame(args: &ArgsBuf, frame: &Frame) -> String {

@@ -9,4 +9,5 @@ mod paste;
 mod requests;
 mod stories;
 mod transfers;
+mod typed_writes;
 mod wasm;
