@@ -1,5 +1,6 @@
 // Adds a Copy button to each terminal block. The preprocessor has put the block's commands into `data-copy`.
-// One more button follows the pointer, and copies the command under it alone.
+// One more button follows the pointer, and copies only the command under it, from `data-command`.
+// Neither reads the visible text, because the search's highlights split it, and a browser's translation replaces it.
 
 {
     /** @type {Record<string, string>} */
@@ -27,14 +28,14 @@
      * The style sheet draws the label, so that it is not part of the block's text.
      * @param {string} className
      * @param {string} title
-     * @param {() => string} text
+     * @param {string} text
      */
     const createButton = (className, title, text) => {
         const button = Object.assign(document.createElement("button"), { type: "button", className });
         const label = (/** @type {string} */ text) => button.setAttribute("aria-label", text);
         label(title);
         button.addEventListener("click", async () => {
-            label((await copy(text())) ? t("Copied") : t("Not copied"));
+            label((await copy(text)) ? t("Copied") : t("Not copied"));
             button.focus({ preventScroll: true });
             button.classList.add("pressed");
             setTimeout(() => {
@@ -45,36 +46,24 @@
         return button;
     };
 
-    /**
-     * The lines of the command to which `line` belongs.
-     * @param {Element} line
-     * @returns {Element[]}
-     */
-    const linesOf = line => {
-        if (line.matches(".more") && line.previousElementSibling) return linesOf(line.previousElementSibling);
-        const lines = [line];
-        for (let next = line.nextElementSibling; next?.matches(".more"); next = next.nextElementSibling) lines.push(next);
-        return lines;
-    };
-
-    /** @param {Element} line */
-    const offerLine = line => {
-        const lines = linesOf(line);
-        if (lines[0].querySelector(".copy-line")) return;
-        // A line's last node is its text, without the prompt of a client.
-        const text = () => lines.map(line => line.lastChild?.textContent).join("\n");
-        const button = createButton("copy-line", t("Copy this command"), text);
+    /** @param {Element} line Any line of a command. */
+    const offerCommand = line => {
+        let first = line;
+        while (first.matches(".more") && first.previousElementSibling) first = first.previousElementSibling;
+        const command = first.getAttribute("data-command");
+        if (!command || first.querySelector(".copy-line")) return;
+        const button = createButton("copy-line", t("Copy this command"), command);
         button.title = t("Copy this command");
         document.querySelector(".copy-line")?.remove();
-        lines[0].prepend(button);
+        first.prepend(button);
     };
 
     for (const block of document.querySelectorAll("pre[data-copy]")) {
         const title = t("Copy" /* A verb, on the button of a terminal block. */);
-        block.prepend(createButton("copy", title, () => block.getAttribute("data-copy") ?? ""));
+        block.prepend(createButton("copy", title, block.getAttribute("data-copy") ?? ""));
         block.addEventListener("pointerover", ({ target }) => {
             const line = target instanceof Element && target.closest(".command, .typed");
-            if (line) offerLine(line);
+            if (line) offerCommand(line);
         });
     }
 }

@@ -52,6 +52,9 @@
         listing.style.setProperty("--columns", String(Math.max(...lines.map(line => line.length))));
     }
 
+    // A browser's translation would change commands and their output, and mdBook copies a listing as it is shown.
+    for (const block of main.querySelectorAll("pre")) block.translate = false;
+
     for (const session of main.querySelectorAll(":scope > pre.session")) {
         session.classList.toggle("aligned", /\S {4,}\S/.test(session.textContent ?? ""));
     }

@@ -9,8 +9,9 @@
         }
     }
 
-    for (const { lastChild } of document.querySelectorAll(".mdbook-help-title, .theme, .blockquote-tag-title")) {
-        lastChild.textContent = t(lastChild.textContent.trim());
+    // The search's highlights may have split a label into several nodes.
+    for (const label of document.querySelectorAll(".mdbook-help-title, .theme, .blockquote-tag-title")) {
+        label.replaceChildren(...label.querySelectorAll("svg"), t(label.textContent.trim()));
     }
 
     for (const line of document.querySelectorAll("#mdbook-help-popup p")) {

@@ -1,5 +1,5 @@
-//! Renders terminal blocks. `theme/copy.js` adds a button for each `data-copy`, and the style sheet draws the
-//! prompts, so that a selection leaves them out.
+//! Renders terminal blocks. `theme/copy.js` adds a button for each `data-copy` and `data-command`, and the
+//! style sheet draws the prompts, so that a selection leaves them out.
 
 use lessons::sessions::{Action, Block, Paste, Servers, Setup};
 
@@ -25,9 +25,14 @@ pub(crate) fn to_html(block: &Block, page: &str, group: &str, language: &dyn Lan
 fn terminal(copied: &[String], lines: &[String]) -> String {
     let copy = match copied {
         [] => String::new(),
-        _ => format!(" data-copy=\"{}\"", escape(&copied.join("\n")).replace('\n', "&#10;")),
+        _ => attribute("data-copy", &copied.join("\n")),
     };
     format!("<pre class=\"session\"{copy}>{}</pre>", lines.join("\n"))
+}
+
+/// An attribute on one line, because `to_html` indents each line.
+fn attribute(name: &str, value: &str) -> String {
+    format!(" {name}=\"{}\"", escape(value).replace('\n', "&#10;"))
 }
 
 /// The lines that the page shows.
@@ -38,8 +43,9 @@ fn lines(paste: Paste<'_>, language: &dyn Language) -> Vec<String> {
         lines.push(match action {
             Action::Shown { command: text, .. } => command(text),
             Action::Typed { prompt, command, .. } => {
-                let (prompt, command) = (escape(prompt), escape(command));
-                format!("<span class=\"typed\"><span class=\"prompt\">{prompt}&gt; </span>{command}</span>")
+                let data = attribute("data-command", command);
+                let prompt = format!("<span class=\"prompt\">{}&gt; </span>", escape(prompt));
+                format!("<span class=\"typed\"{data}>{prompt}{}</span>", escape(command))
             }
             Action::Repeat => {
                 let label =
@@ -60,7 +66,8 @@ fn lines(paste: Paste<'_>, language: &dyn Language) -> Vec<String> {
 
 fn command(text: &str) -> String {
     let lines: Vec<String> = text.lines().map(escape).collect();
-    format!("<span class=\"command\">{}</span>", lines.join("</span>\n<span class=\"command more\">"))
+    let data = attribute("data-command", text);
+    format!("<span class=\"command\"{data}>{}</span>", lines.join("</span>\n<span class=\"command more\">"))
 }
 
 /// A fold with the commands that the first line runs, if there are any.
@@ -108,8 +115,11 @@ $ ha-cli -p 7000 GET \"a<b\"
         assert_eq!(blocks.len(), 1);
         assert_eq!((blocks[0].name.as_str(), blocks[0].line, blocks[0].steps.len()), ("one", 9, 4));
         let html = to_html(&blocks[0], "ch01-a.md", "one", &English);
-        let shown = "ROLE\"><span class=\"command\">ha-cli -p 7000 GET &quot;a&lt;b&quot;</span>\n(nil)\n# Replication</pre>";
-        let (_, fold) = html.split_once(shown).expect(&html);
+        let get = "ha-cli -p 7000 GET &quot;a&lt;b&quot;";
+        let shown = format!(
+            "ROLE\"><span class=\"command\" data-command=\"{get}\">{get}</span>\n(nil)\n# Replication</pre>"
+        );
+        let (_, fold) = html.split_once(&shown).expect(&html);
         assert!(fold.contains("The set-up") && fold.contains("ha-server --port 7000"), "{fold}");
     }
 
@@ -144,7 +154,8 @@ $ ha-cli -p 7000 GET \"a<b\"
         let block = Block::parse(&markdown::blocks(text, "console").next().unwrap()).unwrap();
         assert_eq!(
             to_html(&block, "a.md", "", &English),
-            "<pre class=\"session\" data-copy=\"a \\&#10;b\"><span class=\"command\">a \\</span>\n\
+            "<pre class=\"session\" data-copy=\"a \\&#10;b\">\
+             <span class=\"command\" data-command=\"a \\&#10;b\">a \\</span>\n\
              <span class=\"command more\">b</span>\n# heading</pre>"
         );
     }

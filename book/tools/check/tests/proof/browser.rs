@@ -132,6 +132,12 @@ impl Reader {
         self.click_at(at);
     }
 
+    /// Moves the pointer to the centre of an element.
+    pub(crate) fn hover(&mut self, element: &str) {
+        let at = self.middle(element);
+        self.mouse("mouseMoved", at, false);
+    }
+
     /// Clicks an element without scrolling, as soon as it is in the window.
     pub(crate) fn click_in_place(&mut self, element: &str) {
         let at = self.value(&format!(

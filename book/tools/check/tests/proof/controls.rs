@@ -32,10 +32,15 @@ const RECORD_PRESSED: &str = "window.pressed = new Set(); new MutationObserver((
     document.querySelectorAll('.pressed').forEach(button => pressed.add(button.classList[0]));
 }).observe(document.body, { subtree: true, attributeFilter: ['class'] }); null";
 
+/// Parts of many commands and labels. The search's highlights split the text nodes that contain them.
+const HIGHLIGHTED: &str = "cli redis the ack";
+
 /// A reader who uses only one device.
 struct User<'a> {
     reader: &'a mut Reader,
     device: Device,
+    /// Whether the reader came from a search result.
+    has_highlights: bool,
 }
 
 impl User<'_> {
@@ -61,6 +66,12 @@ impl User<'_> {
 
     #[track_caller]
     fn focus(&mut self, element: &str) {
+        if self.has_highlights {
+            // After a link within the page, mdBook also highlights what scripts have added meanwhile.
+            self.reader.value(&format!(
+                "void new Mark('main').mark('{HIGHLIGHTED}', {{ exclude: ['text', 'mark'] }})"
+            ));
+        }
         match self.device {
             Device::Mouse => self.reader.click(element),
             Device::Keyboard => self.reader.tab_to(element),
@@ -104,15 +115,22 @@ impl User<'_> {
     }
 }
 
-/// Runs a case with each device, on a page that remembers nothing.
+/// Runs a case with each device, and with and without the search's highlights, on a page that remembers
+/// nothing. Only `HA_BOOK_ALL` runs all four combinations.
 fn with_each_device(page: &str, case: impl Fn(&mut User)) {
     let Some(reader) = &mut Reader::new() else { return };
     let permissions = ["clipboardReadWrite", "clipboardSanitizedWrite"];
     reader.call("Browser.grantPermissions", json!({ "permissions": permissions }));
-    for device in [Device::Mouse, Device::Keyboard] {
-        println!("{device:?}");
-        reader.open(page, 1280);
-        case(&mut User { reader, device });
+    let mut combinations = vec![(Device::Mouse, true), (Device::Keyboard, false)];
+    if book_check::is_all_wanted() {
+        combinations.extend([(Device::Mouse, false), (Device::Keyboard, true)]);
+    }
+    for (device, has_highlights) in combinations {
+        println!("{device:?}, highlights: {has_highlights}");
+        let query = if has_highlights { format!("?highlight={HIGHLIGHTED}") } else { String::new() };
+        reader.open(&format!("{page}{query}"), 1280);
+        assert_eq!(reader.value("document.querySelector('main mark') !== null"), has_highlights);
+        case(&mut User { reader, device, has_highlights });
         reader.assert_no_errors();
         reader.value("localStorage.clear()");
     }
@@ -323,10 +341,10 @@ fn the_controls_around_the_text_work() {
         user.assert_copied(&format!("{block}.dataset.copy"));
         user.assert_arrows_stay();
         // The button for one command follows the pointer.
-        user.reader.click(&format!("{block}.querySelector('.command')"));
+        user.reader.hover(&format!("{block}.querySelector('.command')"));
         user.activate(&find(".copy-line"));
         user.wait("pressed.has('copy-line')");
-        user.assert_copied(&format!("{block}.querySelector('.command').lastChild.textContent"));
+        user.assert_copied(&format!("{block}.querySelector('.command').textContent"));
 
         // In the text, the arrow keys still turn the page.
         user.reader.click(&find("main > p:not(:has(a))"));
@@ -346,6 +364,47 @@ fn the_controls_around_the_text_work() {
         user.reader.type_text("PSYNC2");
         user.wait(&find("#mdbook-searchresults a[href*=ch03-]"));
     });
+}
+
+/// Presses each Copy button of a page, and returns what it copied and what it said. The clipboard is a stub,
+/// which refuses every text if `isRefused` is set.
+const COPY_ALL: &str = "(async () => {
+    let copied;
+    navigator.clipboard.writeText = async text => {
+        if (window.isRefused) throw new DOMException('', 'NotAllowedError');
+        copied = text;
+    };
+    const results = [];
+    for (const element of document.querySelectorAll('pre[data-copy], pre[data-copy] :is(.command, .typed)')) {
+        element.dispatchEvent(new Event('pointerover', { bubbles: true }));
+        const button = element.querySelector(':scope > .copy') ?? document.querySelector('.copy-line');
+        copied = null;
+        button.click();
+        await new Promise(done => new MutationObserver(done).observe(button, { attributeFilter: ['class'] }));
+        results.push({ copied, said: button.ariaLabel });
+    }
+    return results;
+})()";
+
+#[test]
+fn highlights_do_not_change_what_is_copied() {
+    let Some(reader) = &mut Reader::new() else { return };
+    for page in ["runbooks.html", "ch00-the-wire.html"] {
+        reader.open(page, 1280);
+        let plain =
+            reader.value(&format!("{COPY_ALL}.then(results => results.map(({{ copied }}) => copied))"));
+        assert!(plain.as_array().is_some_and(|texts| texts.len() > 10), "{plain}");
+
+        reader.open(&format!("{page}?highlight={HIGHLIGHTED}"), 1280);
+        reader.holds("document.querySelector('.command mark') !== null");
+        let results = reader.value(COPY_ALL);
+        for (index, result) in results.as_array().expect("a list").iter().enumerate() {
+            assert_eq!(*result, json!({ "copied": plain[index], "said": "Copied" }));
+        }
+    }
+    reader.value("window.isRefused = true");
+    reader
+        .holds(&format!("{COPY_ALL}.then(results => results.every(({{ said }}) => said === 'Not copied'))"));
 }
 
 #[test]
