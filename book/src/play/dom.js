@@ -36,8 +36,14 @@ export function put(element, text) {
     if (element.textContent !== text) element.textContent = text;
 }
 
+/** Whether `theme/position.js` is keeping the reader's position, after Back or the language switch. Nothing else may scroll then. */
+export function isReturning() {
+    return Boolean(history.state?.position);
+}
+
 /** Scrolls as little as possible to show these parts. If not all of them fit, the last one wins. */
 export function bringIntoView(...parts) {
+    if (isReturning()) return;
     for (const part of parts) part.scrollIntoView({ block: "nearest" });
     // After a jump upwards, mdBook's menu bar covers the text until it gets a second event.
     document.dispatchEvent(new Event("scroll"));

@@ -1,6 +1,6 @@
 // t("Take it away" /* A button: take the promise away. */): the buttons in a chapter's table of promises, and below a promise that is away the fork of its experiment.
 
-import { bringIntoView, button, make, setAddress, withCode } from "./dom.js";
+import { bringIntoView, button, isReturning, make, setAddress, withCode } from "./dom.js";
 import { loadFork } from "./files.js";
 import { drawFork, playButton, wholeRun } from "./fork.js";
 import { sentences, t, tParts } from "./language.js";
@@ -21,6 +21,7 @@ export async function open(element) {
         const row = rows.find(row => row.address === location.hash);
         status.textContent = row ? "" : t("The promise in this address is not in this chapter any more. Here are the chapter's promises.");
         await row?.takeAway();
+        if (isReturning()) return;
         (row?.row ?? status).scrollIntoView();
         row?.toggle.focus({ preventScroll: true });
     };

@@ -1,7 +1,7 @@
 // t("Which promise is missing?"): nodes that break one of the chapter's promises. The reader gets a ticket with
 // the symptom, investigates the nodes, and names the promise.
 
-import { bringIntoView, button, make, setAddress, withCode } from "./dom.js";
+import { bringIntoView, button, isReturning, make, setAddress, withCode } from "./dom.js";
 import { loadFork } from "./files.js";
 import { drawFork, drawRun, playButton } from "./fork.js";
 import { sentences, spaced, t } from "./language.js";
@@ -59,7 +59,9 @@ export async function open(element) {
     element.setAttribute("ready", "");
     invite();
     follow();
-    addEventListener("hashchange", follow);
+    // Back must not restart the riddle that the reader has left for a link.
+    const isShown = () => root.querySelector(`a[href="${CSS.escape(location.hash)}"]`);
+    addEventListener("hashchange", () => isReturning() && isShown() || follow());
 }
 
 function drawTicket({ title, text }) {

@@ -22,7 +22,7 @@ fn the_chinese_book_works_from_a_subpath_and_a_file_url() {
         reader.url = url;
         a_guess_in_a_chinese_scene_carries_over_to_english(&mut reader);
         experiments_riddles_and_questions_are_chinese(&mut reader);
-        the_switch_stays_at_the_section(&mut reader);
+        the_switch_stays_at_the_paragraph(&mut reader);
         words_without_spaces_are_found(&mut reader);
     }
 }
@@ -69,14 +69,16 @@ fn experiments_riddles_and_questions_are_chinese(reader: &mut Reader) {
     reader.assert_no_errors();
 }
 
-fn the_switch_stays_at_the_section(reader: &mut Reader) {
+fn the_switch_stays_at_the_paragraph(reader: &mut Reader) {
     for (from, to) in [("zh-CN/", ""), ("", "zh-CN/")] {
         reader.open(&format!("{from}{FAILOVER}"), 1440);
-        reader.value(
-            "document.getElementById('who-leads').scrollIntoView({ behavior: 'instant' }); scrollBy(0, 200)",
-        );
+        let paragraph = "document.querySelector('#who-leads ~ p ~ p')";
+        let top = format!("{paragraph}.getBoundingClientRect().top");
+        reader.value(&format!("scrollBy({{ top: {top} - 105, behavior: 'instant' }})"));
         let target = reader.value("{ const link = document.querySelector('a.language'); link.dispatchEvent(new Event('pointerdown')); link.href }");
-        assert_eq!(target, json!(format!("{}{to}{FAILOVER}#who-leads", reader.url)));
+        reader.browser.open(target.as_str().expect("an address"), 1440).expect("the page opens");
+        assert_eq!(reader.value("location.href"), format!("{}{to}{FAILOVER}#who-leads", reader.url));
+        reader.holds(&format!("Math.abs({top} - 105) < 10"));
     }
 }
 
@@ -92,6 +94,14 @@ fn words_without_spaces_are_found(reader: &mut Reader) {
             "{first}.some(result => result.querySelector('.teaser em')?.textContent === '{word}')"
         ));
     }
+}
+
+#[test]
+fn a_highlighted_title_of_a_box_is_translated() {
+    let Some(reader) = &mut Reader::new() else { return };
+    let title = "document.querySelector('.blockquote-tag-important .blockquote-tag-title').textContent";
+    open(reader, FAILOVER, "?highlight=port");
+    assert_eq!(reader.value(title), reader.value("haWords.texts.Important"));
 }
 
 #[test]
