@@ -7,56 +7,22 @@ import { availableParallelism } from "node:os";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { explain } from "../../book/src/play/deployment/advice.js";
-import { create, named, runningReplicas, withRole } from "../../book/src/play/deployment/deployment.js";
-import { withSettings } from "../../book/src/play/deployment/edits.js";
+import { create } from "../../book/src/play/deployment/deployment.js";
 import { failuresOf } from "../../book/src/play/deployment/failures.js";
 import { toMarkdown } from "../../book/src/play/deployment/markdown.js";
 import { rowsOf } from "../../book/src/play/deployment/rows.js";
 import { cached, playAll, pool } from "../../book/src/play/deployment/runner.js";
 import { play } from "../../book/src/play/deployment/runs.js";
 import { adviceOf, costText } from "../../book/src/play/deployment/trades.js";
+import { assertConsistent } from "../../book/tools/check/tests/deployment/consistency.mjs";
 import { start } from "../../book/tools/check/tests/deployment/engine.mjs";
+import { randomDeployment } from "../../book/tools/check/tests/deployment/random-deployment.mjs";
 
 const DEPLOYMENTS = 30;
-const MAX_HOSTS = 9;
 const SEEDS = [101, 102, 103];
 const ENGINE = fileURLToPath(new URL("../../target/reader/book-engine", import.meta.url));
 
 const engines = pool(Array.from({ length: availableParallelism() }, () => start(ENGINE)));
-
-/** Picks from lists, with the Park-Miller generator. */
-function picker(seed) {
-    let state = seed * 7919;
-    return list => list[(state = state * 48271 % 2147483647) % list.length];
-}
-
-function randomDeployment(seed) {
-    const pick = picker(seed);
-    const kind = ["sentinel", "cluster", "sentinel", "cluster", "replication"][seed % 5];
-    const zones = pick([[1, 2], [1, 2, 3], [1, 2, 3], [1, 2, 3, 4]]);
-    const hosts = [];
-    const add = (count, describe) => {
-        for (let index = 0; index < count && hosts.length < MAX_HOSTS; index++) hosts.push(named(hosts, { zone: pick(zones), ...describe(index) }));
-    };
-    const masters = kind === "cluster" ? pick([3, 3, 4]) : 1;
-    const neverPromoted = kind === "cluster" ? "cluster-replica-no-failover yes" : "replica-priority 0";
-    add(masters, () => ({ role: "master" }));
-    add(masters * pick([1, 1, 2]) - pick([0, 0, 0, 1]), index => ({
-        role: "replica",
-        of: hosts[index % masters].name,
-        ...pick([{}, {}, {}, {}, {}, { down: true }, { config: [neverPromoted] }, { config: ["appendonly yes"] }]),
-    }));
-    if (kind === "sentinel") add(pick([2, 3, 3, 5]), index => ({ role: "sentinel", ...index === 2 && pick([{}, {}, { down: true }]) }));
-    const deployment = create(kind, hosts);
-    const canMeetGate = withRole(deployment, "master").every(master => runningReplicas(deployment, master).length > 0);
-    return withSettings(deployment, {
-        appendonly: pick(["no", "yes"]),
-        "min-replicas-to-write": pick(["0", canMeetGate ? "1" : "0"]),
-        ...pick([{}, {}, { save: "" }]),
-        ...kind === "sentinel" && { "down-after-milliseconds": pick(["5000", "12000"]) },
-        ...kind === "cluster" && { "cluster-node-timeout": pick(["3000", "10000"]), "cluster-require-full-coverage": pick(["yes", "no"]) },
-    });
-}
 
 /** A run is worse if it stays down, loses more, or takes longer, by more than seeds alone explain. */
 function isWorse(before, after) {
@@ -90,6 +56,7 @@ for (let seed = 1; seed <= DEPLOYMENTS; seed++) {
         const results = await playAll(ask, deployment);
         const report = { deployment, results, rows: rowsOf(results) };
         await explain(ask, report);
+        assertConsistent(report);
         const [all, markdown] = [adviceOf(report.rows), toMarkdown(report)];
         assert.ok(all.length > 0, "there is no advice to check");
         let worse = 0;

@@ -9,6 +9,7 @@ import { bySeverity, differences, helps, outcomeOf } from "./outcomes.js";
 import { isCost, isGain, ranked, rowsOf } from "./rows.js";
 import { playAll, playFailures, playSeeds } from "./runner.js";
 import { play } from "./runs.js";
+import { helpsRow } from "./trades.js";
 
 /**
  * Adds the cause and the bug to each row that needs attention, and then the advice, from the worst row down.
@@ -34,8 +35,7 @@ export async function explain(ask, report, onProgress = () => {}) {
         return advice;
     };
     for (const [index, row] of rows.entries()) {
-        const { cause, remedies } = diagnoses[index];
-        if (changesFor(row.worst.failure, cause).length) row.advice = await cheapest(remedies, evaluate);
+        row.advice = await cheapest(row, diagnoses[index].remedies, evaluate);
         onProgress(row, (index + 1) / rows.length);
     }
 }
@@ -79,15 +79,17 @@ async function tradeOf(ask, { results, rows }, { label, deployment, warning }) {
 }
 
 /**
- * Evaluates each remedy in turn, and returns the one that does serious harm to the fewest rows.
- * @type {(remedies: Remedy[], evaluate: (change: Change) => Promise<Advice>) => Promise<Advice | null>}
+ * Evaluates each remedy in turn, and returns the one that does serious harm to the fewest rows. A remedy counts only
+ * if the whole table confirms its gain for this row, because the reader sees the gains of that table.
+ * @type {(row: Row, remedies: Remedy[], evaluate: (change: Change) => Promise<Advice>) => Promise<Advice | null>}
  */
-async function cheapest(remedies, evaluate) {
+async function cheapest(row, remedies, evaluate) {
     const harm = (/** @type {Advice} */ { costs }) => costs.filter(isSerious).length;
     /** @type {Advice | null} */
     let best = null;
     for (const remedy of remedies) {
         const advice = await evaluate(remedy);
+        if (!helpsRow(advice, row)) continue;
         if (!best || harm(advice) < harm(best)) best = advice;
         if (!harm(best)) break;
     }

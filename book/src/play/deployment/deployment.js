@@ -39,13 +39,15 @@ export const DEFAULTS = {
 };
 
 /**
- * A deployment with default settings, and with clients in every zone.
+ * A deployment with default settings, and with clients in every zone. Without hosts, they are in the zone that the
+ * first host will get.
  * @param {Deployment["kind"]} kind
  * @param {Host[]} hosts
  * @returns {Deployment}
  */
 export function create(kind, hosts) {
-    return { kind, hosts, clientZones: zonesOf(hosts), restartDelay: 2, rolloutTime: 10, settings: { ...DEFAULTS[kind] }, sources: {} };
+    const clientZones = hosts.length ? zonesOf(hosts) : [1];
+    return { kind, hosts, clientZones, restartDelay: 2, rolloutTime: 10, settings: { ...DEFAULTS[kind] }, sources: {} };
 }
 
 /**
@@ -185,6 +187,7 @@ export function problem(/** @type {Deployment} */ deployment) {
         ["min-replicas-max-lag", 0, MAX_SECONDS],
         ["quorum", 1, MAX_SENTINELS],
     ];
+    if (!hosts.length) return t("Nothing was tested, because there are no hosts. Paste a text that lists them, or enter them in the form.");
     if (hosts.length > MAX_HOSTS) {
         return t("This deployment has {count} hosts. The limit is {max}.", { count: hosts.length, max: MAX_HOSTS });
     }

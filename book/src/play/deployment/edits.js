@@ -111,10 +111,15 @@ export function withReplicasUpTo(deployment, count) {
 
 /**
  * Replication and Sentinel share their nodes and settings. A cluster has other nodes, so it starts from a preset.
+ * A deployment without hosts gets none, because the reader has yet to enter them.
  * @type {(deployment: Deployment, kind: Deployment["kind"]) => Deployment}
  */
 export function withKind(deployment, kind) {
     if (kind === deployment.kind) return deployment;
+    if (!deployment.hosts.length) {
+        const kept = Object.entries(deployment.settings).filter(([name]) => name !== "clients" && name in DEFAULTS[kind]);
+        return { ...deployment, kind, settings: { ...DEFAULTS[kind], ...Object.fromEntries(kept) } };
+    }
     if (kind === "cluster") return PRESETS.cluster.deployment;
     if (deployment.kind === "cluster") return withKind(PRESETS["sentinel-three-zones"].deployment, kind);
     const isShared = (/** @type {string} */ name) => name !== "clients" && (name in DEFAULTS.replication || !(name in DEFAULTS.sentinel));

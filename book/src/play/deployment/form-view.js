@@ -5,7 +5,7 @@
 import { make } from "../dom.js";
 import { t, tParts } from "../language.js";
 import { DEFAULTS, MAX_HOSTS, ownSettings, persistenceOf, promotionSetting, settingsOf, withRole, zonesOf } from "./deployment.js";
-import { freeZone, withCorrectedZone, withDown, withHost, withKind, withOwnSettings, withReplica, withSettings, withoutHost } from "./edits.js";
+import { freeZone, withCorrectedZone, withDown, withHost, withOwnSettings, withReplica, withSettings, withoutHost } from "./edits.js";
 import { unplacedHosts, withZonesConfirmed } from "./guesses.js";
 import { hostSource, persistenceSource, sourceOf } from "./sources.js";
 import { CLIENT_KINDS, KINDS, PERSISTENCE, SOURCES, roleName, zoneName } from "./words.js";
@@ -52,9 +52,16 @@ export function select(attributes, options, chosen, onChoose) {
 }
 
 export class FormView {
-    /** @param {(edit: (deployment: Deployment) => Deployment) => void} onEdit */
-    constructor(onEdit) {
+    /** True during an edit that comes from a text field. Building the form again would move that field's caret. */
+    isTyping = false;
+
+    /**
+     * @param {(edit: (deployment: Deployment) => Deployment) => void} onEdit
+     * @param {(kind: Deployment["kind"]) => void} onMode
+     */
+    constructor(onEdit, onMode) {
         this.onEdit = onEdit;
+        this.onMode = onMode;
         /** @type {HTMLElement} */
         this.root = make("div", { class: "deployment-form" });
     }
@@ -65,6 +72,7 @@ export class FormView {
      * @param {RealNames} names
      */
     show(deployment, names) {
+        if (this.isTyping) return;
         const before = this.controls();
         const focused = before.findIndex(control => control === document.activeElement);
         const last = Math.max(...zonesOf(deployment.hosts), ...deployment.clientZones);
@@ -146,7 +154,7 @@ export class FormView {
             this.button({ name: `replica ${master.name}`, disabled }, t("+ replica of {name}", master), now => withReplica(now, master));
         const add = (/** @type {Host["role"]} */ role, /** @type {string} */ label) =>
             this.button({ name: role, disabled }, label, now => withHost(now, { role, zone: freeZone(now) }));
-        const chooseKind = (/** @type {string} */ value) => this.onEdit(now => withKind(now, /** @type {Deployment["kind"]} */ (value)));
+        const chooseKind = (/** @type {string} */ value) => this.onMode(/** @type {Deployment["kind"]} */ (value));
         return make(
             "fieldset",
             {},
@@ -157,8 +165,8 @@ export class FormView {
                 "div",
                 { class: "play-row" },
                 masters.map(addReplica),
-                kind === "cluster" ? add("master", t("+ master")) : null,
-                kind === "sentinel" ? add("sentinel", t("+ sentinel")) : null,
+                kind === "cluster" || !masters.length ? add("master", t("+ master")) : null,
+                kind === "sentinel" && masters.length ? add("sentinel", t("+ sentinel")) : null,
                 unplacedHosts(deployment).length ? this.button({ name: "confirm" }, t("Confirm the zones"), withZonesConfirmed) : null,
             ),
         );
@@ -191,9 +199,10 @@ export class FormView {
         const field = (key, title, value, edit) => {
             const source = mark(sourceOf(deployment, key));
             const set = (/** @type {string} */ value) => {
-                // The form is not built again while the reader types.
                 source.replaceWith(mark("set"));
+                this.isTyping = !CHOICES[key];
                 this.onEdit(now => edit(now, value.trim()));
+                this.isTyping = false;
             };
             const text = { name: key, value, maxlength: 100, autocomplete: "off", spellcheck: "false", oninput: () => set(control.value) };
             const control = CHOICES[key] ? select({ name: key }, choicesOf(key, value), value, set) : make("input", text);

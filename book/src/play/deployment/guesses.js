@@ -10,7 +10,7 @@ import { persistenceSource, sourceOf } from "./sources.js";
 import { PERSISTENCE } from "./words.js";
 
 /** These warnings report a fact, or a value that `settingGuesses` lists anyway. */
-const NOT_REPEATED = ["forgotten", "corrected", "down", "no-slots", "no-quorum"];
+const NOT_REPEATED = ["corrected", "down", "no-slots", "no-quorum", "no-hosts-replication", "no-hosts-sentinel", "no-hosts-cluster"];
 
 /** A preset is an example that the reader has chosen, so nothing in it is a guess. */
 const isPasted = (/** @type {Deployment} */ { sources }) => Object.values(sources).includes("read");

@@ -7,7 +7,7 @@ import { ownSettings, persistenceOf, promotionSetting, settingsOf } from "./depl
 import { guessesOf, hasGuessedZones } from "./guesses.js";
 import { ranked, worstRows } from "./rows.js";
 import { hostSource, persistenceSource, sourceOf } from "./sources.js";
-import { adviceName, adviceOf, referenceText, sidesOf } from "./trades.js";
+import { adviceName, adviceOf, referenceOf, sidesOf } from "./trades.js";
 import {
     CLIENT_KINDS, COLUMNS, GUESSES, KINDS, PERSISTENCE, SOURCES, TRENDS, bugText, causeText, cells, consequence, label, roleName, zoneName,
 } from "./words.js";
@@ -56,9 +56,9 @@ const titledList = (heading, items) => items.length ? [`**${heading}**\n`, ...it
 
 /** @type {(rows: Row[], row: Row) => string[]} */
 function finding(rows, row) {
-    const { cause, bug, advice } = row;
+    const { cause, bug } = row;
     if (!cause) return [];
-    return [`- **${label(row)}**: ${sentences(causeText(row), bug && bugText(bug), advice !== undefined && referenceText(rows, advice))}`];
+    return [`- **${label(row)}**: ${sentences(causeText(row), bug && bugText(bug), referenceOf(rows, row)?.text)}`];
 }
 
 /** @type {(rows: Row[], advice: Advice) => string[]} */

@@ -1,12 +1,11 @@
 // The text area for pasted files, and what was understood of them.
 
-/** @import { Ask, Deployment } from "./types.js" */
 /** @import { Note, Pasted } from "./paste.js" */
+/** @import { State } from "./state.js" */
 import { bringIntoView, button, make, withCode } from "../dom.js";
-import { t } from "../language.js";
-import { PasteHistory } from "./paste-history.js";
+import { sentences, t } from "../language.js";
+import { isUsable } from "./paste-history.js";
 import { sentence } from "./paste-warnings.js";
-import { Refusal, cleanWithinLimit } from "./paste.js";
 
 /** A `redis.conf` has hundreds of lines, so each list names only its first entries. */
 const MAX_LISTED = 12;
@@ -48,102 +47,87 @@ function summary({ understood, ignored, addresses, zoneNames, warnings }, pastes
         ...pastes > 1 ? [paragraph(combined)] : [],
         ...warnings.map(warning => paragraph(sentence(warning), { class: "deployment-warning" })),
         make("ul", {}, group(t("Understood"), understood, Infinity), reasons),
-        ...addresses ? [paragraph(zones)] : [],
+        ...addresses.size ? [paragraph(zones)] : [],
     ];
 }
 
 /** @type {(error: Error, pastes: number) => HTMLElement[]} */
 function refusal(error, pastes) {
-    const kept = pastes > 1
-        ? t("This text and the earlier ones are kept, and your next paste adds to them. To read another deployment, press “Start over” first.")
-        : t("This text is kept, and your next paste adds to it.");
-    const isKept = error instanceof Refusal && error.isIncomplete;
-    return [paragraph(error.message, { class: "deployment-error" }), ...isKept ? [paragraph(kept)] : []];
+    const message = paragraph(error.message, { class: "deployment-error" });
+    if (isUsable(error)) {
+        const kept = pastes > 1
+            ? t("This text and the earlier ones are kept, and your next paste adds to them. To read another deployment, press “Start over” first.")
+            : t("This text is kept, and your next paste adds to it.");
+        return [message, paragraph(kept)];
+    }
+    const earlier = t("Your earlier pastes are kept, and the next one adds to them. To read another deployment, press “Start over” first.");
+    return pastes ? [message, paragraph(earlier)] : [message];
+}
+
+/** @type {(state: State) => HTMLElement[]} */
+function statusOf({ reading, pastes, hasForgotten }) {
+    if (!reading) return [];
+    const forgotten = t("This text does not fit the earlier ones, so they were forgotten, and it was read alone.");
+    return [
+        ...hasForgotten ? [paragraph(forgotten, { class: "deployment-warning" })] : [],
+        ...reading instanceof Error ? refusal(reading, pastes.length) : summary(reading, pastes.length),
+    ];
 }
 
 /**
- * @typedef {object} PasteView
- * @property {HTMLElement} root
- * @property {() => boolean} isUnread The text area has a text that the deployment does not come from.
- * @property {() => Promise<boolean>} read Resolves to true if the text was accepted.
- * @property {() => void} showStatus Scrolls to the result of the last read.
- * @property {() => void} forget Drops the earlier pastes, and empties the text area.
- * @property {() => () => void} save Returns a function that brings back the present text and pastes.
+ * @typedef {object} Actions
+ * @property {(text: string, isReplacement: boolean) => void} type
+ * @property {() => void} read
+ * @property {() => void} startOver
  */
 
-/**
- * @param {Ask} ask
- * @param {() => Deployment} current
- * @param {(pasted: Pasted) => void} onRead
- * @param {() => void} onInput The reader has changed the text.
- * @returns {PasteView}
- */
-export function pasteView(ask, current, onRead, onInput) {
-    const history = new PasteHistory(ask);
-    /** @type {"unchanged" | "edited" | "replaced"} What the reader has done with the text that was last accepted. */
-    let change = "replaced";
-    /** The text that the deployment comes from. One that is only kept for the next paste does not count. */
-    let accepted = "";
-    /** Counts the reads and restarts, so that a late answer does not overwrite what came after it. */
-    let turn = 0;
-    const onbeforeinput = () => {
-        const isAllSelected = area.selectionEnd - area.selectionStart >= area.value.trim().length;
-        change = isAllSelected || change === "replaced" ? "replaced" : "edited";
-    };
-    // Without these attributes, a browser may store the text for its history, or send it to a spelling service.
-    const area = make("textarea", { rows: 7, wrap: "off", autocomplete: "off", autocapitalize: "off", spellcheck: "false", class: "play-copied", onbeforeinput, oninput: onInput });
-    const status = make("div", { role: "status" });
-    const read = async () => {
-        const own = ++turn;
-        try {
-            const { shown, files } = cleanWithinLimit(area.value);
-            area.value = shown;
-            const pasted = await history.read(files, current(), change === "edited");
-            if (own !== turn) return false;
-            [accepted, change] = [shown, "unchanged"];
-            onRead(pasted);
-            status.replaceChildren(...summary(pasted, history.pastes.length));
-            return true;
-        } catch (error) {
-            if (own !== turn) return false;
-            if (error instanceof Refusal && error.isIncomplete) change = "unchanged";
-            status.replaceChildren(...refusal(/** @type {Error} */ (error), history.pastes.length));
-            return false;
-        }
-    };
-    const forget = () => {
-        turn++;
-        history.forget();
-        [area.value, accepted, change] = ["", "", "replaced"];
-        status.replaceChildren();
-    };
-    const save = () => {
-        const [{ pastes, last }, saved] = [history, { text: area.value, accepted, change, status: [...status.children] }];
-        return () => {
-            Object.assign(history, { pastes, last });
-            [area.value, accepted, change] = [saved.text, saved.accepted, saved.change];
-            status.replaceChildren(...saved.status);
+export class PasteView {
+    /** @type {State["reading"]} The reading that the status describes. */
+    reading = null;
+    /** @type {HTMLElement} */
+    status = make("div", { role: "status" });
+
+    constructor(/** @type {Actions} */ actions) {
+        let isReplacement = false;
+        const onbeforeinput = () => {
+            isReplacement = this.area.selectionEnd - this.area.selectionStart >= this.area.value.trim().length;
         };
-    };
-    const startAgain = () => {
-        forget();
-        onInput();
-        status.replaceChildren(paragraph(t("The earlier pastes are forgotten. The next one starts a new deployment.")));
-        area.focus();
-    };
-    const help = t("Paste the output of `CLUSTER NODES`, `INFO`, `SENTINEL MASTER`, `REPLICAS` and `SENTINELS`, `CONFIG GET` or `kubectl get pods -o wide`, or a `sentinel.conf` or `redis.conf`. Each paste adds to the earlier ones. Passwords are removed when the text is read.");
-    const root = make(
-        "details",
-        { class: "deployment-paste" },
-        make("summary", {}, t("Or paste your configuration")),
-        make("label", {}, withCode(help), area),
-        make("div", { class: "play-row" }, button(t("Read the text"), read), button(t("Start over"), startAgain)),
-        status,
-    );
-    const isUnread = () => area.value.trim() !== "" && area.value.trim() !== accepted.trim();
-    const showStatus = () => {
-        root.setAttribute("open", "");
-        bringIntoView(status);
-    };
-    return { root, isUnread, read, showStatus, forget, save };
+        const oninput = () => actions.type(this.area.value, isReplacement);
+        const read = () => this.area.value.trim() ? actions.read() : this.area.focus();
+        const startOver = () => {
+            actions.startOver();
+            this.status.replaceChildren(paragraph(t("The earlier pastes are forgotten. The next one starts a new deployment.")));
+            this.area.focus();
+        };
+        // Without these attributes, a browser may store the text for its history, or send it to a spelling service.
+        const privacy = { autocomplete: "off", autocapitalize: "off", spellcheck: "false" };
+        /** @type {HTMLTextAreaElement} */
+        this.area = make("textarea", { rows: 7, wrap: "off", ...privacy, class: "play-copied", onbeforeinput, oninput });
+        const help = sentences(
+            t("Paste the output of `CLUSTER NODES`, `INFO`, `SENTINEL MASTER`, `REPLICAS` and `SENTINELS`, `CONFIG GET` or `kubectl get pods -o wide`, or a `sentinel.conf` or `redis.conf`. Each paste adds to the earlier ones. Passwords are removed when the text is read."),
+            t("Each paste also resets the form, so paste everything before you edit it."),
+        );
+        /** @type {HTMLElement} */
+        this.root = make(
+            "details",
+            { class: "deployment-paste" },
+            make("summary", {}, t("Or paste your configuration")),
+            make("label", {}, withCode(help), this.area),
+            make("div", { class: "play-row" }, button(t("Read the text"), read), button(t("Start over"), startOver)),
+            this.status,
+        );
+    }
+
+    /** Changes only what differs. Otherwise the caret would move, and a screen reader would repeat the status. */
+    show(/** @type {State} */ state) {
+        if (this.area.value !== state.text) this.area.value = state.text;
+        if (this.reading !== state.reading) this.status.replaceChildren(...statusOf(state));
+        this.reading = state.reading;
+    }
+
+    /** Scrolls to the result of the last read. */
+    revealStatus() {
+        this.root.setAttribute("open", "");
+        bringIntoView(this.status);
+    }
 }

@@ -21,10 +21,9 @@ export const ZONE_WARNINGS = {
 /** @type {Sentences} */
 export const WARNINGS = {
     ...ZONE_WARNINGS,
-    forgotten: () => t("This text does not fit the earlier ones, so they were forgotten, and it was read alone."),
-    "no-hosts-replication": () => t("The text lists no hosts, so only the settings have changed. To read your hosts, paste the output of `INFO` on the master."),
-    "no-hosts-sentinel": () => t("The text lists no replicas, so only the settings have changed, and the hosts in the form are not from your text. To read your hosts, paste the `sentinel.conf` of a running sentinel."),
-    "no-hosts-cluster": () => t("The text lists no hosts, so only the settings have changed. To read your hosts, paste the output of `CLUSTER NODES`."),
+    "no-hosts-replication": () => t("The text does not list your hosts. To test them, add the output of `INFO` on the master, the `sentinel.conf` of a running sentinel, or the output of `CLUSTER NODES`. You can also enter them in the form."),
+    "no-hosts-sentinel": () => t("The text does not list your replicas and sentinels. To test them, add the output of `SENTINEL MASTER <name>`, `SENTINEL REPLICAS <name>` and `SENTINEL SENTINELS <name>`. You can also enter them in the form."),
+    "no-hosts-cluster": () => t("The text does not list the nodes of your cluster. To test them, add the output of `CLUSTER NODES`. You can also enter them in the form."),
     down: values => t("The text shows {names} as dead, disconnected or not in sync. The test starts in that state.", values),
     "no-quorum": () => t("The text has no quorum, so it is assumed. Add the output of `SENTINEL MASTER <name>`."),
     "names-and-addresses": values => t("The text has host names for {names}, and IP addresses for other hosts. Check in the form that no host or zone appears twice.", values),

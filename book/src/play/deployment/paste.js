@@ -3,8 +3,8 @@
 /** @import { Ask, Deployment, Host } from "./types.js" */
 import { t } from "../language.js";
 import { clean } from "./cleaning.js";
-import { DEFAULTS, create } from "./deployment.js";
-import { withKind, withSettings } from "./edits.js";
+import { create } from "./deployment.js";
+import { withSettings } from "./edits.js";
 import { place } from "./paste-zones.js";
 
 const MAX_BYTES = 1024 * 1024;
@@ -43,8 +43,8 @@ const MAX_LINES = 50_000;
 /**
  * @typedef {object} Pasted Real addresses and names are not part of the deployment, so nothing that is made from
  * it can reveal them.
- * @property {Deployment} deployment
- * @property {Map<string, string> | null} addresses By host name; `null` if the text has only settings.
+ * @property {Deployment} deployment It has no hosts if the text has only settings.
+ * @property {Map<string, string>} addresses By host name.
  * @property {Map<number, string>} zoneNames The zones and machines that the text names.
  * @property {string | null} masterName The name in `sentinel monitor`.
  * @property {Warning[]} warnings
@@ -77,11 +77,10 @@ export function cleanWithinLimit(/** @type {string} */ text) {
  * Rejects with a sentence for the reader if the files are invalid, ambiguous or not enough.
  * @param {Ask} ask
  * @param {string[]} files From `clean`.
- * @param {Deployment} current Keeps its hosts if the files have only settings.
  * @param {string[][]} earlier The files of earlier pastes, the latest first.
  * @returns {Promise<Pasted>}
  */
-export async function readFiles(ask, files, current, earlier = []) {
+export async function readFiles(ask, files, earlier = []) {
     if (files.length > MAX_FILES) {
         throw new Error(t("The text has more than {max} files or commands. Paste it in several parts.", { max: MAX_FILES }));
     }
@@ -90,48 +89,36 @@ export async function readFiles(ask, files, current, earlier = []) {
     const answer = await ask({ paste: [...files.slice(0, -1), files.at(-1) + rest] });
     if (answer.error) throw new Refusal(answer);
     const isShown = (/** @type {Note} */ note) => note.line <= lines;
-    return toPasted({ ...answer, understood: answer.understood.filter(isShown), ignored: answer.ignored.filter(isShown) }, current);
+    return toPasted({ ...answer, understood: answer.understood.filter(isShown), ignored: answer.ignored.filter(isShown) });
 }
 
 const isClusterSetting = (/** @type {string} */ name) => name.startsWith("cluster-");
 
-/** @type {(answer: Answer, current: Deployment) => Deployment["kind"]} */
-function kindOf({ kind, hosts, settings, understood }, current) {
+/** @type {(answer: Answer) => Deployment["kind"]} */
+function kindOf({ kind, hosts, settings, understood }) {
     if (hosts.length || kind !== "replication") return kind;
     // Every node has these settings, but only the operator of a cluster asks for nothing else.
     const isOff = understood.some(note => note.name === "cluster-enabled");
-    if (isOff) return current.kind === "cluster" ? "replication" : current.kind;
-    return Object.keys(settings).every(isClusterSetting) ? "cluster" : current.kind;
+    return !isOff && Object.keys(settings).every(isClusterSetting) ? "cluster" : kind;
 }
 
-/** @type {(answer: Answer, current: Deployment) => Pasted} */
-function toPasted(answer, current) {
-    const kind = kindOf(answer, current);
+/** @type {(answer: Answer) => Pasted} */
+function toPasted(answer) {
+    const kind = kindOf(answer);
     const applies = (/** @type {string} */ name) => kind === "cluster" || !isClusterSetting(name) || name === "cluster-enabled";
     const { zones, zoneNames, warnings } = place(answer.hosts);
     const hosts = answer.hosts.map(({ name, role: described, config, down }, index) => {
         const [role, of] = described.replace("cluster ", "").split(" of ");
         return /** @type {Host} */ ({ name, role, ...of && { of }, zone: zones[index], config: config.filter(applies), ...down && { down } });
     });
-    const base = hosts.length ? create(kind, hosts) : withKind(current, kind);
-    const chosen = Object.entries(current.settings).filter(([name]) => current.sources[name] === "set" && (
-        kind === current.kind || name !== "clients" && name in DEFAULTS[kind]
-    ));
-    const stated = Object.entries(answer.settings).filter(([name]) => applies(name));
-    const isRead = (/** @type {string} */ name) => answer.read.includes(name);
-    // A value that is only assumed from a replica does not replace the reader's own.
-    const settings = [...stated, ...chosen.filter(([name]) => !isRead(name))];
-    const kept = Object.entries(base.sources).filter(([name]) => !(name in answer.settings));
-    const sources = Object.fromEntries([
-        ...kept,
-        ...chosen.map(([name]) => [name, "set"]),
-        ...answer.read.filter(key => applies(key.split(" ").at(-1) ?? "")).map(key => [key, "read"]),
-    ]);
+    const settings = Object.entries(answer.settings).filter(([name]) => applies(name));
+    /** @type {Deployment["sources"]} */
+    const sources = Object.fromEntries(answer.read.filter(key => applies(key.split(" ").at(-1) ?? "")).map(key => [key, "read"]));
     const down = hosts.filter(host => host.down).map(host => host.name);
     const lacksQuorum = hosts.length > 0 && kind === "sentinel" && !sources.quorum;
     return {
-        deployment: { ...withSettings(base, Object.fromEntries(settings)), sources },
-        addresses: hosts.length ? new Map(answer.hosts.map(host => [host.name, endpoint(host)])) : null,
+        deployment: { ...withSettings(create(kind, hosts), Object.fromEntries(settings)), sources },
+        addresses: new Map(answer.hosts.map(host => [host.name, endpoint(host)])),
         zoneNames,
         masterName: answer.master_name === "<name>" ? null : answer.master_name,
         warnings: [

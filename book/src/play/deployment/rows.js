@@ -5,7 +5,7 @@ import { bySeverity, directionsOf, extentOf, isBad, outcomeOf, trendOf } from ".
 import { NOTICEABLE } from "./runs.js";
 import { suspectsOf } from "./suspects.js";
 
-const MAX_FINDINGS = 3;
+const MIN_FINDINGS = 3;
 
 /** @type {(one: Run, other: Run) => number} */
 function worstFirst(one, other) {
@@ -59,10 +59,11 @@ export function ranked(/** @type {Row[]} */ rows) {
     return rows.filter(row => row.suspects.length).sort((one, other) => bySeverity(one.outcome, other.outcome));
 }
 
-/** The three worst rows. Of those with the same likely cause only the first counts, so that each says something new. */
+/** The three worst rows, and any that are as bad as the third, because nothing would justify leaving those out. */
 export function worstRows(/** @type {Row[]} */ rows) {
     const all = ranked(rows);
-    return all.filter(row => all.find(other => other.suspects[0] === row.suspects[0]) === row).slice(0, MAX_FINDINGS);
+    const last = all[MIN_FINDINGS - 1];
+    return all.filter(row => !last || bySeverity(row.outcome, last.outcome) <= 0);
 }
 
 /** True if the last change has made a row better in any column. */

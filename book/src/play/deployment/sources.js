@@ -2,7 +2,6 @@
 
 /** @import { Deployment, Host } from "./types.js" */
 import { ownSettings, persistenceOf } from "./deployment.js";
-import { withCorrectedZone, withOwnSettings } from "./edits.js";
 
 /** @typedef {"read" | "set" | "assumed"} Source */
 
@@ -55,20 +54,4 @@ export function withChangesMarked(before, after) {
         else if (old[key] !== now[key]) sources[key] = "set";
     }
     return { ...after, sources };
-}
-
-/**
- * Keeps the reader's choices when a later paste lists the same hosts again, unless that paste states the value.
- * @type {(before: Deployment, pasted: Deployment) => Deployment}
- */
-export function withChoicesKept(before, pasted) {
-    const isKept = (/** @type {string} */ key) => sourceOf(before, key) === "set" && sourceOf(pasted, key) !== "read";
-    let result = { ...pasted, restartDelay: before.restartDelay, rolloutTime: before.rolloutTime };
-    for (const host of pasted.hosts) {
-        const old = before.hosts.find(({ name }) => name === host.name) ?? host;
-        if (isKept(`${host.name} zone`)) result = withCorrectedZone(result, host, old.zone);
-        const own = Object.entries(ownSettings(old)).filter(([name]) => isKept(`${host.name} ${name}`));
-        result = withOwnSettings(result, host, Object.fromEntries(own));
-    }
-    return withChangesMarked(pasted, isKept("clientZones") ? { ...result, clientZones: before.clientZones } : result);
 }

@@ -42,6 +42,8 @@ function lossSuspect(/** @type {Failure} */ failure) {
     const [master] = failedMasters(failure);
     if (failure.kind === "zone-cut") return "split-brain";
     if (!master) return "unknown";
+    // A shutdown saves all data, so these writes are lost because the master has returned in the middle of a failover.
+    if (failure.kind === "rolling" && persistenceOf(failure.layout, master) !== "none") return "split-brain";
     switch (failure.kind) {
         case "freeze": return "split-brain";
         case "empty": return "empty-master";

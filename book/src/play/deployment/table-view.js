@@ -9,7 +9,7 @@ import { jumpTo, link } from "./elements.js";
 import { hasGuessedZones } from "./guesses.js";
 import { isBad } from "./outcomes.js";
 import { worstRows } from "./rows.js";
-import { referenceText } from "./trades.js";
+import { referenceOf } from "./trades.js";
 import { COLUMNS, GUESSES, TRENDS, bugText, causeText, cells, consequence, subjects, title } from "./words.js";
 
 /**
@@ -75,19 +75,19 @@ export class TableView {
 
     /** Shows a row's cause, bug and advice, which arrive after the table. */
     showFindings(/** @type {Row} */ row) {
-        const { cause, bug, advice } = row;
+        const { cause, bug } = row;
+        const reference = referenceOf(this.report.rows, row);
         const parts = [
             cause && causeView(row, cause),
             bug && make("p", {}, withCode(bugText(bug)), " ", link("differences.html#failover-bugs", t("Failover bugs"))),
-            advice !== undefined && this.referenceView(advice),
+            reference && this.referenceView(reference),
         ];
         this.parts.get(row)?.findings.replaceChildren(...parts.filter(Boolean));
         this.changes.update();
     }
 
     /** @returns {HTMLElement} */
-    referenceView(/** @type {Advice | null} */ advice) {
-        const text = referenceText(this.report.rows, advice);
+    referenceView(/** @type {{text: string, advice?: Advice}} */ { text, advice }) {
         const content = advice ? make("button", { type: "button", onclick: () => this.changes.reveal(advice) }, text) : text;
         return make("p", { class: "deployment-reference" }, content);
     }

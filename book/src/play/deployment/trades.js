@@ -2,6 +2,7 @@
 
 /** @import { Advice, RealNames, Row } from "./types.js" */
 import { sentences, t } from "../language.js";
+import { changesFor } from "./changes.js";
 import { ranked } from "./rows.js";
 import { COLUMNS, consequence, label, values } from "./words.js";
 
@@ -11,9 +12,26 @@ export const adviceOf = (/** @type {Row[]} */ rows) => [...new Set(ranked(rows).
 /** @type {(rows: Row[], advice: Advice) => string} */
 export const adviceName = (rows, advice) => t("Change {number}" /* A numbered piece of advice. */, { number: adviceOf(rows).indexOf(advice) + 1 });
 
-/** What a row says about its advice, which stands below the table. */
-export function referenceText(/** @type {Row[]} */ rows, /** @type {Advice | null} */ advice) {
-    return advice ? t("{change} helps here.", { change: adviceName(rows, advice) }) : t("None of the changes that this page knows has helped.");
+/**
+ * True if a change lists a failure of this row among its gains. The gains are rows of another table, which folds differently.
+ * @type {(advice: Advice, row: Row) => boolean}
+ */
+export function helpsRow({ gains }, { failures }) {
+    return gains.flatMap(gain => gain.failures).some(({ id }) => failures.some(failure => failure.id === id));
+}
+
+/**
+ * What a row says about the changes below the table, or `null`. It is derived from their gains, so it cannot
+ * contradict them: a row whose own cause has no remedy refers to a change that was found for another row.
+ * @type {(rows: Row[], row: Row) => {text: string, advice?: Advice} | null}
+ */
+export function referenceOf(rows, row) {
+    if (row.advice === undefined) return null;
+    const advice = row.advice ?? adviceOf(rows).find(other => helpsRow(other, row));
+    if (advice) return { text: t("{change} helps here.", { change: adviceName(rows, advice) }), advice };
+    const isComplete = ranked(rows).every(other => other.advice !== undefined);
+    const hasTried = changesFor(row.worst.failure, row.cause ?? "unknown").length > 0;
+    return isComplete && hasTried ? { text: t("None of the changes that this page knows has helped.") } : null;
 }
 
 /**

@@ -94,7 +94,7 @@
  * @property {Outcome} [before] The outcome before the last change.
  * @property {Trend} [trend]
  * @property {number[]} [directions] For each of the last three columns: -1 if it has become better, 1 if worse, or 0.
- * @property {Advice | null} [advice] `null` if no change has helped. Rows with the same change share one object.
+ * @property {Advice | null} [advice] The remedy for its cause, or `null` if none has helped. Rows with the same change share one object.
  * @property {Bug | null} [bug]
  */
 

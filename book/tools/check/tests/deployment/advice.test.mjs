@@ -7,7 +7,7 @@ import { bugOf } from "../../../../src/play/deployment/advice.js";
 import { BUGS } from "../../../../src/play/deployment/bugs.js";
 import { CAUSES } from "../../../../src/play/deployment/causes.js";
 import { changesFor } from "../../../../src/play/deployment/changes.js";
-import { PRESETS, replicasOf, withRole } from "../../../../src/play/deployment/deployment.js";
+import { replicasOf, withRole } from "../../../../src/play/deployment/deployment.js";
 import { spread, withHost, withSettings, withZone, withoutHost } from "../../../../src/play/deployment/edits.js";
 import { failuresOf } from "../../../../src/play/deployment/failures.js";
 import { toMarkdown } from "../../../../src/play/deployment/markdown.js";
@@ -20,7 +20,7 @@ import { ask, diagnosisOf, preset, reportOf, rowOf } from "./helpers.mjs";
 
 const text = path => readFileSync(new URL(path, import.meta.url), "utf8");
 const source = name => text(`../../../../src/${name}`);
-const paste = name => readFiles(ask, cleanWithinLimit(text(`pastes/${name}.txt`)).files, PRESETS.replica.deployment);
+const paste = name => readFiles(ask, cleanWithinLimit(text(`pastes/${name}.txt`)).files);
 const pasted = async name => (await paste(name)).deployment;
 
 /** A master in zone 1, its replica in zone 2, and a sentinel in each of these zones. */

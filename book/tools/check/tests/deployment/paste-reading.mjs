@@ -1,17 +1,14 @@
 // Reads texts as the page does, and puts the results into a form that is easy to compare.
 import { readFileSync } from "node:fs";
 
-import { PRESETS } from "../../../../src/play/deployment/deployment.js";
 import { sentence } from "../../../../src/play/deployment/paste-warnings.js";
 import { cleanWithinLimit, readFiles } from "../../../../src/play/deployment/paste.js";
 import { ask } from "./engine.mjs";
 
-export const CURRENT = PRESETS["sentinel-three-zones"].deployment;
-
 export const sample = name => readFileSync(new URL(`pastes/${name}.txt`, import.meta.url), "utf8");
 
 export async function read(text) {
-    const pasted = await readFiles(ask, cleanWithinLimit(text).files, CURRENT);
+    const pasted = await readFiles(ask, cleanWithinLimit(text).files);
     // Throws if a warning has no sentence.
     pasted.warnings.forEach(sentence);
     return pasted;

@@ -10,7 +10,7 @@ const sentinels = (...zones) => zones.map((zone, index) => `s${index + 1}, zone 
 const FAST = { quorum: "2", "down-after-milliseconds": "5000" };
 const placed = (...zones) => zones.map((zone, index) => `redis-${index + 1}, ${index < 3 ? "" : `of redis-${index - 2}, `}zone ${zone}`);
 
-/** The kind, the hosts (`null` if the text lists none) and the settings that are read. */
+/** The kind, the hosts and the settings that are read. */
 const READ = {
     "01-dead-replica": ["cluster", [...MASTERS, "redis-4, of redis-1, zone 2?, down", "redis-5, of redis-2, zone 3?", "redis-6, of redis-3, zone 1?"], {}],
     "02-priority-0": ["sentinel", [PAIR[0], `${PAIR[1]}, replica-priority 0`, ...sentinels(1, 2, 3)], FAST],
@@ -22,15 +22,15 @@ const READ = {
     "08-info-sentinel": ["sentinel", [...PAIR, ...sentinels(1, 2, 3)], {}],
     "10-cluster-check": ["cluster", MASTERS, {}],
     "11-remark": ["cluster", MASTERS, {}],
-    "14-config-get-piped": ["cluster", null, { "cluster-node-timeout": "5000" }],
+    "14-config-get-piped": ["cluster", [], { "cluster-node-timeout": "5000" }],
     "15-persistence-on-replica-only": ["replication", [PAIR[0], `${PAIR[1]}, appendonly yes`], { appendonly: "no" }],
     "16-full-info-aof": ["replication", PAIR, { appendonly: "yes" }],
     "17-new-replica-beside-master": ["cluster", [
         ...MASTERS, "redis-4, of redis-1, zone 2?", "redis-5, of redis-1, zone 3?", "redis-6, of redis-2, zone 3?", "redis-7, of redis-3, zone 1?",
     ], {}],
-    "18a-first-paste": ["cluster", null, { "cluster-node-timeout": "5000", appendonly: "yes" }],
+    "18a-first-paste": ["cluster", [], { "cluster-node-timeout": "5000", appendonly: "yes" }],
     "18b-second-paste": ["cluster", MASTERS, {}],
-    "19-config-get-of-a-master": ["cluster", null, { "cluster-node-timeout": "5000" }],
+    "19-config-get-of-a-master": ["cluster", [], { "cluster-node-timeout": "5000" }],
     "20-valkey-zones": ["cluster", placed(1, 2, 3, 1, 1, 3), {}],
     "21-pods-and-machines": ["cluster", placed(1, 2, 3, 1, 3, 2), {}],
     "valkey-9-cluster-shards": ["cluster", [...placed(1, 2, 3), "redis-4, of redis-1, zone 4, down"], {}],
@@ -39,7 +39,7 @@ const READ = {
 for (const [name, expected] of Object.entries(READ)) {
     test(`${name} is read`, async () => {
         const pasted = await read(sample(name));
-        assert.deepEqual([pasted.deployment.kind, pasted.addresses && hostsOf(pasted), settingsOf(pasted)], expected);
+        assert.deepEqual([pasted.deployment.kind, hostsOf(pasted), settingsOf(pasted)], expected);
         assert.doesNotMatch(JSON.stringify(pasted.deployment), /192\.0|127\.0|zone-a|worker/);
     });
 }

@@ -2,9 +2,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
+import { DEFAULTS } from "../../../../src/play/deployment/deployment.js";
 import { withCorrectedZone } from "../../../../src/play/deployment/edits.js";
 import { cleanWithinLimit } from "../../../../src/play/deployment/paste.js";
-import { CURRENT, read } from "./paste-reading.mjs";
+import { read } from "./paste-reading.mjs";
 
 const id = digit => digit.repeat(40);
 
@@ -67,15 +68,15 @@ test("each address is a zone, and stays out of the deployment", async () => {
     assert.doesNotMatch(JSON.stringify(deployment), /10\.0\.0|db8|internal/);
 });
 
-test("settings alone keep the hosts of the form", async () => {
+test("settings alone give no hosts", async () => {
     const { deployment } = await read('1) "appendonly"\n2) "yes"\n3) "save"\n4) ""');
-    assert.deepEqual(deployment.hosts, CURRENT.hosts);
-    assert.deepEqual(deployment.settings, { ...CURRENT.settings, appendonly: "yes", save: "" });
+    assert.deepEqual(deployment.hosts, []);
+    assert.deepEqual(deployment.settings, { ...DEFAULTS.replication, appendonly: "yes", save: "" });
 });
 
 test("a manifest's role label is not a node", async () => {
     const { deployment } = await read("labels:\n  role: master\nredis.conf: |\n  appendonly yes");
-    assert.deepEqual(deployment.hosts, CURRENT.hosts);
+    assert.deepEqual(deployment.hosts, []);
 });
 
 test("a cluster's setting is reported as ignored in another mode", async () => {

@@ -6,11 +6,12 @@ import { PRESETS, problem } from "../../../../src/play/deployment/deployment.js"
 import { withDown, withOwnSettings, withReplica, withSettings, withZone, withoutHost } from "../../../../src/play/deployment/edits.js";
 import { failuresOf } from "../../../../src/play/deployment/failures.js";
 import { toMarkdown } from "../../../../src/play/deployment/markdown.js";
+import { narration } from "../../../../src/play/deployment/narration.js";
 import { outcomeOf, trendOf } from "../../../../src/play/deployment/outcomes.js";
-import { planOf } from "../../../../src/play/deployment/requests.js";
+import { planOf, requestFor } from "../../../../src/play/deployment/requests.js";
 import { rowsOf, worstRows } from "../../../../src/play/deployment/rows.js";
 import { playAll, playSeeds, pool } from "../../../../src/play/deployment/runner.js";
-import { sourceOf, withChangesMarked, withChoicesKept } from "../../../../src/play/deployment/sources.js";
+import { sourceOf, withChangesMarked } from "../../../../src/play/deployment/sources.js";
 import { equivalenceClasses } from "../../../../src/play/deployment/symmetry.js";
 import { cells } from "../../../../src/play/deployment/words.js";
 import { History } from "../../../../src/play/history.js";
@@ -107,6 +108,13 @@ test("the player's run loses the same writes as the row", async () => {
     }
 });
 
+test("the replay attributes no act of a failure to the reader", () => {
+    const deployments = [...Object.values(PRESETS).map(({ deployment }) => deployment), withSettings(AOF, { appendfsync: "no" })];
+    const requests = deployments.flatMap(failuresOf).map(failure => requestFor(failure, { seed: 1 }));
+    const acts = requests.flatMap(({ acts, summary }) => [...acts.filter(act => act.at > 0), ...summary.repair]);
+    for (const act of acts) assert.doesNotMatch(narration(act), /^You |SAVE|BGREWRITEAOF|undefined/);
+});
+
 test("the Markdown says which values were read, set or assumed", () => {
     const pasted = { ...SENTINEL, sources: { quorum: "read", save: "read", "redis-2": "read", "redis-2 zone": "read", "redis-3": "read" } };
     const edited = withChangesMarked(pasted, withOwnSettings(withSettings(pasted, { save: "" }), pasted.hosts[1], { "replica-priority": "0" }));
@@ -118,12 +126,6 @@ test("the Markdown says which values were read, set or assumed", () => {
         "| redis-2 (read) | replica of redis-1 | 2 (read) | no persistence (assumed), `replica-priority 0` (set) |",
     ]) assert.ok(markdown.includes(line), `${line}\n${markdown}`);
     assert.equal(sourceOf(withChangesMarked(edited, withoutHost(edited, edited.hosts[1])), "redis-2 zone"), "assumed");
-});
-
-test("a later paste keeps the zones that the reader has corrected, unless it names them", () => {
-    const moved = SENTINEL.hosts.slice(1, 3).reduce((result, host) => withZone(result, host, 1), SENTINEL);
-    const kept = withChoicesKept(withChangesMarked(SENTINEL, moved), { ...SENTINEL, sources: { "redis-3 zone": "read" } });
-    assert.deepEqual(kept.hosts.slice(1, 3).map(({ name, zone }) => [zone, sourceOf(kept, `${name} zone`)]), [[1, "set"], [3, "read"]]);
 });
 
 test("cancelling stops the requests that wait for an engine", async () => {

@@ -6,12 +6,17 @@ use serde_json::json;
 
 use crate::browser::{PAGES, Reader, on_disk};
 
-const PASTED: &str = r"'$ redis-cli -a hunter2 info\nrole:master\nslave0:ip=10.9.8.7,port=6379\n<img src=x>'";
 const FINISHED: &str = "until(() => part('progress').hidden)";
 const CLUSTER: &str = include_str!("../deployment/pastes/23-shard-on-one-host.txt");
 const REPLICATION: &str = "$ redis-cli -a hunter2 info\nrole:master\nslave0:ip=10.9.8.7,port=6379\n";
 const HOSTS: &str = "part('.deployment-hosts').innerText";
 const PRESET: &str = "part('select')";
+/// The theme notes the reading position in the history. That is a navigation too, but it stays on the page.
+const DETECT_LEAVING: &str = "navigation.onnavigate = event => {
+    if (event.destination.sameDocument) return;
+    window.hasLeft = true;
+    event.preventDefault();
+}; null";
 
 fn open(width: u32) -> Option<Reader> {
     let mut reader = Reader::new()?;
@@ -52,7 +57,7 @@ fn control(name: &str) -> String {
 #[test]
 fn a_pasted_deployment_is_tested_from_a_disk() {
     let Some(mut reader) = open(390) else { return };
-    reader.value(&format!("part('details').open = true; part('textarea').value = {PASTED}"));
+    paste(&mut reader, &format!("{REPLICATION}<img src=x>"));
     reader.click("part('details button')");
     reader.value("until(() => part('.deployment-hosts').innerText.includes('10.9.8.7:6379'))");
     reader.holds("!part('textarea').value.includes('hunter2') && part('img') === null");
@@ -78,7 +83,9 @@ fn a_pasted_deployment_is_tested_from_a_disk() {
     reader.holds("!JSON.stringify([part('[readonly]').value, location.href, localStorage]).includes('10.9')");
 
     reader.click("part('tbody.bad th button')");
-    reader.value("until(() => part('[role=log]')?.innerText.includes('You kill redis-1.'))");
+    reader.value("until(() => part('[role=log]')?.innerText.includes('redis-1 crashes.'))");
+    reader.shows("part('[role=log]').innerText", "redis-1 writes its periodic snapshot.");
+    reader.holds("!part('[role=log]').innerText.includes('You ')");
     reader.assert_no_errors();
 
     reader.value("part('[name=confirm]').click(); first().click()");
@@ -105,6 +112,48 @@ fn unread_text_is_tested_instead_of_the_example_from_a_disk() {
     reader.click("first()");
     reader.value("until(() => part('table'))");
     reader.shows(HOSTS, "192.0.2.1:6380");
+}
+
+#[test]
+fn nothing_survives_starting_over_or_another_paste() {
+    const PAGE: &str = "part('section').innerText";
+    let Some(mut reader) = open(1280) else { return };
+    let reader = &mut reader;
+    let paste_and_test = |reader: &mut Reader, text: &str, answer: &str| {
+        paste(reader, text);
+        reader.click("first()");
+        reader
+            .value(&format!("until(() => part('table')?.checkVisibility() || {PAGE}.includes('{answer}'))"));
+        reader.holds("!part('table') && !part('[role=log]') && !part('.deployment-hosts li')");
+    };
+    let monitor = "sentinel monitor billing 172.30.0.9 6379 2\n";
+    paste_and_test(reader, monitor, "there are no hosts");
+    reader.shows(PAGE, "SENTINEL REPLICAS <name>");
+    let fresh = reader.value(PAGE);
+
+    // The reader can enter the hosts instead.
+    for name in ["master", "replica redis-1", "sentinel"] {
+        reader.click(&control(name));
+    }
+    reader.click("first()");
+    reader.value("until(() => part('.deployment-worst'))");
+    reader.shows("part('table').innerText", "A replica crashes");
+
+    // Both clicks are in one task, so a test is certain to be running at the second.
+    reader.value("labelled('Start over').then(button => { if (part('progress').hidden) first().click(); button.click(); })");
+    reader.holds("!part('table') && part('progress').hidden");
+
+    read(reader, REPLICATION, "10.9.8.7");
+    test(reader);
+    reader.click("part('tbody.bad th button')");
+    reader.value("labelled('Back to the table')");
+    paste_and_test(reader, "hello", "No line of this text");
+    reader.shows(PAGE, "Your earlier pastes are kept");
+
+    reader.click("labelled('Start over')");
+    paste_and_test(reader, monitor, "there are no hosts");
+    assert_eq!(reader.value(PAGE), fresh);
+    reader.assert_no_errors();
 }
 
 #[test]
@@ -146,7 +195,7 @@ fn arrow_keys_keep_the_work_from_a_disk() {
     assert_eq!(reader.value(&work), before);
 
     // A click on plain text moves the focus to the page's body.
-    reader.value("navigation.onnavigate = event => { window.hasLeft = true; event.preventDefault(); }; null");
+    reader.value(DETECT_LEAVING);
     reader.click("part('legend')");
     reader.press(&["ArrowRight", "ArrowLeft"]);
     reader.holds("!window.hasLeft");
@@ -167,7 +216,7 @@ fn leaving_the_page_keeps_the_work_and_stores_nothing_from_a_disk() {
     }
     reader.shows("part('textarea').value", "10.9.8.7");
 
-    reader.value("navigation.onnavigate = event => { window.hasLeft = true; event.preventDefault(); }; null");
+    reader.value(DETECT_LEAVING);
     reader.click("document.querySelector('main a[href^=runbooks]')");
     reader.holds("!window.hasLeft");
     let tabs = reader.call("Target.getTargets", json!({}));
@@ -214,15 +263,15 @@ impl Device {
         }
     }
 
-    /// Chooses the next option of a list. The open list is a window of the browser, which takes only keys.
-    fn choose_next(self, reader: &mut Reader, list: &str) {
+    /// Chooses a neighbouring option of a list. The open list is a window of the browser, which takes only keys.
+    fn choose(self, reader: &mut Reader, list: &str, arrow: &str) {
         self.focus(reader, list);
         match self {
             Device::Mouse => {
                 reader.value(&format!("until(() => {list}.matches(':open'))"));
-                reader.press(&["ArrowDown", "Enter"]);
+                reader.press(&[arrow, "Enter"]);
             }
-            Device::Keyboard => reader.press(&["ArrowDown"]),
+            Device::Keyboard => reader.press(&[arrow]),
         }
     }
 
@@ -244,17 +293,17 @@ fn operate_each_kind_of_control(device: Device) {
     device.activate(reader, "labelled('Read the text')");
     reader.value(&format!("until(() => {HOSTS}.includes('10.9.8.7:6379'))"));
     device.activate(reader, "labelled('Start over')");
-    reader.holds("part('textarea').value === ''");
+    reader.holds(&format!("part('textarea').value === '' && !{HOSTS}.includes('10.9.8.7')"));
 
-    device.choose_next(reader, PRESET);
-    reader.value(&format!("until(() => !{HOSTS}.includes('10.9.8.7'))"));
+    device.choose(reader, PRESET, "ArrowUp");
+    reader.value(&format!("until(() => !{HOSTS}.includes('sentinel'))"));
     device.activate(reader, &control("replica redis-1"));
     device.activate(reader, &control("replica redis-1"));
     device.activate(reader, &control("remove redis-4"));
     device.activate(reader, &control("down redis-3"));
     device.activate(reader, &control("clients 2"));
-    device.choose_next(reader, &control("zone redis-2"));
-    device.choose_next(reader, &control("appendonly"));
+    device.choose(reader, &control("zone redis-2"), "ArrowDown");
+    device.choose(reader, &control("appendonly"), "ArrowDown");
     device.fill(reader, &control("save"), "60 1");
     device.fill(reader, &control("rolloutTime"), "0");
     device.activate(reader, "first()");
@@ -281,7 +330,7 @@ fn operate_each_kind_of_control(device: Device) {
     device.activate(reader, "part('.deployment-worst button')");
     reader.holds("document.activeElement.matches('tbody.bad th button')");
     device.activate(reader, "part('tbody.bad th button')");
-    reader.value("until(() => part('[role=log]')?.innerText.includes('You kill redis-1.'))");
+    reader.value("until(() => part('[role=log]')?.innerText.includes('redis-1 crashes.'))");
     device.activate(reader, "labelled('Back to the table')");
     reader.holds("!part('[role=log]') && document.activeElement === part('tbody.bad th button')");
 
