@@ -21,8 +21,8 @@ export class Run {
     /** `plan` is the plan that the engine was asked to play. A simple scene highlights no messages. */
     constructor(answer, plan, isSimple) {
         this.plan = plan;
-        const { until: end, hosts, messages, states, links, writes, keys, transfers, answers, moments } = answer;
-        Object.assign(this, { end, hosts, messages, links, writes, keys, transfers, answers, moments });
+        const { until: end, hosts, messages, states, links, writes, typed = [], keys, transfers, answers, moments } = answer;
+        Object.assign(this, { end, hosts, messages, links, writes, typed, keys, transfers, answers, moments });
         this.highlights = isSimple ? [] : highlights(answer);
         // A highlighted message travels with its words, so it needs a dot only for a late arrival.
         const highlighted = new Set(this.highlights.flatMap(highlight => highlight.messages));
@@ -63,12 +63,17 @@ export class Run {
 
     /** Counts the writes so far by their outcome. A lost write was acknowledged, so it counts as both. */
     tally(at) {
-        const count = { acknowledged: 0, refused: 0, unanswered: 0, lost: 0 };
+        const count = { acknowledged: 0, refused: 0, unanswered: 0, lost: 0, untracked: 0 };
         for (const write of this.writes) {
             if (write.at > at) break;
             if (write.answered !== null && write.answered <= at) count[write.outcome]++;
             else if (at - write.at > PATIENCE) count.unanswered++;
             if (write.lost !== null && write.lost <= at) count.lost++;
+        }
+        for (const write of this.typed.filter(write => write.answered <= at)) {
+            count[write.outcome]++;
+            if (write.lost !== null && write.lost <= at) count.lost++;
+            if (write.untracked !== null && write.untracked <= at) count.untracked++;
         }
         return count;
     }

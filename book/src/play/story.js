@@ -1,6 +1,7 @@
 // The log of a scene: what the reader did, and what happened then. One line for each.
 
 import { matches, words } from "./acts.js";
+import { t } from "./language.js";
 
 const AT_ONCE = 300;
 /** These moments are never merged, because each candidate and each voter matters. */
@@ -53,6 +54,10 @@ export function story(run, block) {
             lines.push({ at, kind: "moment", moment, text: block.words?.[name] ?? text });
         }
         last.set(name, at);
+    }
+    for (const { act, lost } of run.typed.filter(write => write.lost !== null)) {
+        const text = t("The write `{command}` is lost: it was acknowledged, but no node has it now.", run.plan.acts[act]);
+        lines.push({ at: lost, kind: "moment", text });
     }
     lines.push(...run.highlights.map(({ at, text }) => ({ at, kind: "message", text })));
     // In the same millisecond, the reader's action comes before its effects.

@@ -161,10 +161,6 @@ export class View {
         const link = () => new URL(player.address, location.href).href;
         const text = () => schedule(player.plan.acts, player.run.writes);
         this.copied = make("textarea", { class: "play-copied", readonly: true, hidden: true, "aria-label": t("Copied text") });
-        const restart = () => {
-            this.reply?.question.forget();
-            player.restart();
-        };
         const recorded = player.element.querySelector(".recorded figure");
         const unfold = ({ target }) => {
             target.setAttribute("aria-expanded", player.element.toggleAttribute("unfolded"));
@@ -173,7 +169,7 @@ export class View {
         return make(
             "div",
             { class: "play-row play-share" },
-            button(t("From the beginning"), restart),
+            button(t("From the beginning"), () => player.restart()),
             player.address && button(t("Copy link to this run"), () => this.copy(link())),
             button(t("Copy as a schedule"), () => this.copy(text())),
             recorded && button(t("Recorded run"), unfold),
@@ -277,8 +273,9 @@ export class View {
         const writes = tally.unanswered
             ? t("Writes: {acknowledged} acknowledged, {refused} refused, {unanswered} unanswered, {lost} lost", tally)
             : t("Writes: {acknowledged} acknowledged, {refused} refused, {lost} lost", tally);
-        put(this.tally, isAboutLock ? t("Clients that hold the lock: {holders}", { holders }) : writes);
-        this.tally.hidden = scene.isRecorded || !run.writes.length;
+        const counts = tally.untracked ? t("{counts}. Not checked for loss: {untracked} of the writes that you typed.", { counts: writes, ...tally }) : writes;
+        put(this.tally, isAboutLock ? t("Clients that hold the lock: {holders}", { holders }) : counts);
+        this.tally.hidden = scene.isRecorded || !run.writes.length && !run.typed.length;
         this.tally.classList.toggle("lost", isAboutLock ? holders > 1 : tally.lost > 0);
     }
 

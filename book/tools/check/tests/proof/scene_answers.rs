@@ -83,6 +83,8 @@ fn the_outcome_is_folded_before_the_answer(reader: &mut Reader) {
 }
 
 fn a_guess_survives_a_reload_and_arrow_keys_stay_in_the_scene(reader: &mut Reader) {
+    // The earlier cases have made their guesses final.
+    reader.value("localStorage.clear()");
     open(reader, "ch05-failing-over");
     reader.click("part('label:last-child [type=radio]')");
     open(reader, "ch05-failing-over");
