@@ -43,6 +43,7 @@ export async function open(element) {
 
     await styles();
     await show();
+    if (status.textContent) throw new Error(status.textContent);
     element.append(make("section", { class: "play started", "aria-label": block.question }, question.root, make("div", {}, button), kind.picture, status, controls));
     element.setAttribute("ready", "");
 }

@@ -2,8 +2,10 @@
 // of promises that can be taken away, <ha-riddle> and <ha-deployment>. A page with one of them loads this file, and the rest only when the element comes
 // near the visible part of the page.
 //
-// A scene contains a recorded figure. Where the scene cannot be played (no scripts, no WebAssembly, paper), the reader sees that
-// figure. An experiment is then empty, and the promises are a plain table.
+// A scene contains a recorded figure. Without scripts and on paper, the reader sees that figure. An experiment is then empty, and
+// the promises are a plain table. An element that fails to load says so.
+
+import { reportFailure } from "./failure.js";
 
 const NEAR = "300px";
 
@@ -17,19 +19,15 @@ class Near extends HTMLElement {
 
     begin() {
         this.watch.disconnect();
-        this.loading ??= this.load().catch(error => {
-            this.setAttribute("recorded", "");
-            // The browser's message is in the tooltip, for a reader who reports the problem.
-            this.title = String(error);
-        });
+        this.loading ??= this.load().catch(error => reportFailure(this, error));
     }
 }
 
 class Scene extends Near {
     connectedCallback() {
         super.connectedCallback();
-        // An address with a run leads to its scene, wherever on the page that is.
-        if (location.hash.startsWith("#play=") && this.wanted()) this.scrollIntoView();
+        // An address with a run leads to its scene, wherever on the page that is, unless `theme/position.js` has a position.
+        if (location.hash.startsWith("#play=") && this.wanted() && !history.state?.position) this.scrollIntoView();
     }
 
     /**
