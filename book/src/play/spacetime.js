@@ -17,6 +17,12 @@ export class SpaceTime {
     constructor(show) {
         this.figure = make("div", { class: "play-spacetime", role: "group", tabindex: 0, "aria-label": t("Messages, the latest at the bottom") });
         this.root = make("details", { ontoggle: show }, make("summary", {}, t("Who said what")), this.figure);
+        new ResizeObserver(() => this.markOverflow()).observe(this.figure);
+    }
+
+    /** A phone has no room for all hosts. The theme gives a box that scrolls a shadow at its edge. */
+    markOverflow() {
+        this.figure.classList.toggle("scrolls", this.figure.scrollWidth > this.figure.clientWidth);
     }
 
     show(run, at) {
@@ -50,6 +56,7 @@ export class SpaceTime {
         // The names stay in view while the rest is scrolled.
         this.figure.replaceChildren(draw("svg", { class: "names", width, height: HEAD }, names), draw("svg", { width, height }, lines, ...arrows));
         this.figure.scrollTop = this.figure.scrollHeight;
+        this.markOverflow();
     }
 }
 

@@ -46,6 +46,12 @@ const VIEWS: [View; 4] = [
 /// A JavaScript expression that checks a page, and returns a list of problems.
 const PAGE_CHECKS: &str = include_str!("look/page.js");
 
+/// A JavaScript expression that starts the page's first scene, and opens its folds.
+const START_SCENE: &str = include_str!("look/scene.js");
+
+/// The pages whose scene is also checked while it runs, by default. Together they have every control.
+const PLAYED: [&str; 2] = ["ch04-is-the-master-down.html", "sandbox.html"];
+
 /// A JavaScript expression that returns the serious and critical findings of axe-core.
 const AUDIT: &str = include_str!("look/audit.js");
 
@@ -102,6 +108,10 @@ pub fn run(root: &Path, options: &Options) -> Result<(usize, Vec<Problem>)> {
             if let Some(axe) = axe {
                 found.extend(audit(&mut browser, axe).with_context(context)?);
             }
+            let is_played = in_all_views || PLAYED.iter().any(|played| page.ends_with(played));
+            if is_played && view.name == "light-narrow" {
+                found.extend(look_at_scene(&mut browser, &url, view).with_context(context)?);
+            }
             for what in found {
                 found_in.entry(what).or_default().push(view.name);
             }
@@ -131,6 +141,22 @@ fn look(browser: &mut Chromium, url: &str, view: &View) -> Result<BTreeSet<Strin
     let scheme = json!([{ "name": "prefers-color-scheme", "value": view.scheme }]);
     browser.call("Emulation.setEmulatedMedia", &json!({ "features": scheme }))?;
     browser.open(url, view.width)?;
+    problems(browser)
+}
+
+/// Returns the problems of a page while its first scene runs. The page is opened again, because the audit
+/// has modified it.
+fn look_at_scene(browser: &mut Chromium, url: &str, view: &View) -> Result<BTreeSet<String>> {
+    if browser.value("document.querySelector('ha-play') === null")? == true {
+        return Ok(BTreeSet::new());
+    }
+    browser.open(url, view.width)?;
+    browser.value(START_SCENE)?;
+    problems(browser)
+}
+
+/// Checks the open page.
+fn problems(browser: &mut Chromium) -> Result<BTreeSet<String>> {
     let answer = browser.value(PAGE_CHECKS)?;
     let reported: Vec<String> =
         serde_json::from_value(answer).context("page.js answers with a list of words")?;

@@ -17,8 +17,8 @@ use crate::data::{Plot, Series, Unit};
 use crate::figure::escape;
 use crate::language::{Language, columns, fill};
 
-/// The width of every plot in SVG units. Text of size [`FONT`] is then still readable on a phone.
-const WIDTH: f64 = 460.0;
+/// The width of every plot in SVG units. Text of size [`FONT`] then has 11 pixels on a small phone.
+const WIDTH: f64 = 360.0;
 const FONT: u32 = 12;
 /// Width of one character, and height of a row of text.
 const CHAR: f64 = 7.25;
@@ -26,7 +26,7 @@ const ROW: f64 = 18.0;
 /// The maximum number of series that readers can tell apart.
 const MAX_SERIES: usize = 5;
 /// The maximum length of a name, so that a legend entry or an axis label fits on one row.
-const MAX_NAME_LEN: usize = 56;
+const MAX_NAME_LEN: usize = 44;
 
 /// Renders the plot as one `<svg>` element.
 ///
@@ -316,7 +316,7 @@ mod tests {
     fn long_names_and_too_many_series_are_rejected() {
         let axis = || Axis::new("x", Unit::Number);
         let plot = || Plot::new("t", Shape::Lines, axis(), axis());
-        assert!(svg(&plot().series(&"x".repeat(57), [(1.0, 1.0)]), &English).is_err());
+        assert!(svg(&plot().series(&"x".repeat(MAX_NAME_LEN + 1), [(1.0, 1.0)]), &English).is_err());
         let many = (0..6).fold(plot(), |plot, n| plot.series(&n.to_string(), [(1.0, 1.0)]));
         assert!(svg(&many, &English).is_err());
     }

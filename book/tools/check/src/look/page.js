@@ -38,6 +38,25 @@
         }
     }
 
+    // A phone shows no scroll bar, so only a shadow tells that a drawing continues.
+    for (const box of main.querySelectorAll(":has(> svg)")) {
+        const hidden = box.scrollWidth - box.clientWidth;
+        const isMarked = width > 480 || getComputedStyle(box).boxShadow !== "none";
+        if (scrolls(box) && hidden > 1 && !isMarked) complaints.push(`a drawing is cut off by ${hidden} pixels without a shadow: ${words(box)}`);
+    }
+
+    // A list has room for its longest choice, and stays within the text.
+    for (const list of main.querySelectorAll("select")) {
+        if (!list.checkVisibility()) continue;
+        const whole = list.cloneNode(true);
+        whole.style.cssText = "position: fixed; width: auto; max-width: none";
+        list.after(whole);
+        const needed = whole.offsetWidth;
+        whole.remove();
+        const available = Math.min(list.offsetWidth, main.getBoundingClientRect().right - list.getBoundingClientRect().left);
+        if (needed > available + 1) complaints.push(`a list is cut off by ${Math.round(needed - available)} pixels: ${words(list)}`);
+    }
+
     // A row of prose is read as a whole, so only a table of numbers and names may scroll. Closed folds count, too.
     const tableFolds = [...main.querySelectorAll("details:not([open]):has(table)")];
     for (const fold of tableFolds) fold.open = true;
@@ -108,11 +127,13 @@
         const texts = [...drawing.querySelectorAll("text")];
         if (texts.length === 0) complaints.push(`#${figure} has no text`);
         if (!drawing.querySelector("title")?.textContent) complaints.push(`#${figure} has no title`);
+        // A plot is read by its numbers, so they need more than the least legible size.
+        const smallest = drawing.matches(".plot") ? 10.5 : 8.5;
         const boxes = [];
         for (const text of texts) {
             const style = getComputedStyle(text);
             const size = parseFloat(style.fontSize) * scale;
-            if (size < 8.5) complaints.push(`#${figure}: "${words(text)}" is only ${size.toFixed(1)} pixels high`);
+            if (size < smallest) complaints.push(`#${figure}: "${words(text)}" is only ${size.toFixed(1)} pixels high`);
             const ink = channels(style.fill);
             const opacity = ink.alpha * parseFloat(style.fillOpacity) * parseFloat(style.opacity);
             const seen = ink.rgb.map((n, index) => n * opacity + paper[index] * (1 - opacity));

@@ -92,6 +92,22 @@ fn clipped_and_squeezed_tables_of_prose_are_reported() {
 }
 
 #[test]
+fn small_plot_labels_and_clipped_drawings_and_lists_are_reported() {
+    let plot = "<figure id=\"f\"><svg class=\"plot\" viewBox=\"0 0 300 60\" width=\"300\"><title>t</title><text x=\"10\" y=\"20\" font-size=\"9\" fill=\"currentColor\">label</text></svg></figure>";
+    let drawing = |shadow: &str| {
+        let svg = format!("<svg width=\"500\" height=\"20\"><text y=\"15\">{shadow}</text></svg>");
+        format!("<div style=\"overflow:auto;box-shadow:{shadow}\">{svg}</div>")
+    };
+    let list = "<select style=\"width:80px\"><option>a</option><option>a longer choice</option></select>";
+    let chapter = format!("# A\n\n{plot}\n\n{}\n\n{}\n\n{list}\n", drawing("none"), drawing("0 0 4px"));
+    let Some(found) = problems_of(&chapter) else { return };
+    assert_eq!(found.len(), 3, "{found:#?}");
+    for what in ["\"label\" is only 9.0 pixels", "without a shadow: none", "a list is cut off"] {
+        assert!(found.iter().any(|line| line.contains(what)), "{what}: {found:#?}");
+    }
+}
+
+#[test]
 fn clipped_listings_and_inaccessible_buttons_are_reported() {
     let axe = look::axe(&Workspace::find().expect("we are in it").root).expect("axe-core");
     if axe.is_none() || !has_chromium() {

@@ -59,8 +59,9 @@ fn marks(
                 row += ROW;
                 canvas.line("plot-mark", (at, row - 4.0), (at, bottom), STYLE);
                 let space = WIDTH - at - CHAR;
+                let needed = width(&mark.label);
                 let (anchor, position) =
-                    if width(&mark.label) <= space { ("start", at + 5.0) } else { ("end", at - 5.0) };
+                    if needed <= space { ("start", at + 5.0) } else { ("end", needed.max(at - 5.0)) };
                 canvas.text("plot-mark-label", anchor, position, row, &mark.label, 0.9);
             }
             Which::Y if y.covers(mark.at) => {
