@@ -14,7 +14,7 @@
  */
 
 {
-    const SCRIPTS = ["pasted", "terms", "rank", "results"];
+    const SCRIPTS = ["messages", "pasted", "terms", "rank", "results"];
     const ADDRESS_DELAY_MS = 400;
     const INPUT_METHOD_KEY_CODE = 229;
 
@@ -41,7 +41,7 @@
         // An error or a field of `INFO` is meant literally, whereas a question is not.
         const found = mentions.length > 0 || /\bERR\b/.test(query) ? [...literal, ...mentions, ...ranked] : [...ranked, ...literal];
         const seen = new Set();
-        const results = [...scripts.pasted.matches(this, query), ...found].filter(({ ref }) => !seen.has(ref) && seen.add(ref));
+        const results = [...scripts.pasted.matches(this, query, mdbook.doc_urls), ...found].filter(({ ref }) => !seen.has(ref) && seen.add(ref));
         // By then, mdBook has made its list.
         queueMicrotask(() => bar.value.trim() === query && scripts.decorate(query, results));
         return results.map(({ ref, doc }) => ({ ref, doc: { ...doc, body: "" } }));

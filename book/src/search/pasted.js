@@ -6,12 +6,15 @@
 // question, a short query, or a field of `INFO`. A translation adds its own queries to those of a runbook.
 
 /** @typedef {import("../../theme/search.js").Index} Index */
-/** @typedef {Record<"matches" | "mentions", (index: Index, query: string) => import("../../theme/search.js").Result[]>} Pasted */
+/** @typedef {import("../../theme/search.js").Result} Result */
+/** @typedef {{ matches(index: Index, query: string, urls: string[]): Result[], mentions(index: Index, query: string): Result[] }} Pasted */
 /** @typedef {{ name: string, value: string }} Field */
 
 {
     /** This many consecutive words identify a quoted text. */
     const MIN_RUN = 4;
+    /** No page shows the texts of `messages.js`, so a coincidence would puzzle the reader. They need a longer run. */
+    const MIN_MESSAGE_RUN = 5;
     /** Stands for a part of a quoted text that varies, such as an address. */
     const GAP = "…";
     /** A shorter query names a subject, which the chapters explain better. */
@@ -21,10 +24,14 @@
      * label, such as "MASTER timeout:", is not a code.
      */
     const CODE = /^(?!ERR\b)(?:[A-Z]{3,}\b(?! [a-z]+:)|[+-][a-z-]+)/;
+    /** A Sentinel event, or the code of an error reply, anywhere in a pasted line. */
+    const PASTED_CODE = /(?:^|[#*] )([+-][a-z]{3,}[a-z-]*)|\(error\) (?!ERR\b)([A-Z]{3,})\b/;
     const QUOTE = /«\s*(.*?)\s*»/g;
     const KEYWORDS = /‹(.*?)›/;
     /** `name:value` or `name=value`. Only a name with an underscore may have a space or nothing after its colon. */
     const FIELD = /\b([a-z]\w*_\w+)[:=] ?([\w.*-]*)|\b([a-z][\w-]*)[:=]([\w.*-]+)/g;
+
+    const shared = Reflect.get(globalThis, "haSearch");
 
     /**
      * Splits a text into words. An event keeps its sign, because `-tilt` is the opposite of `+tilt`.
@@ -33,6 +40,8 @@
      */
     const wordsOf = text => text.match(/(?:\B[+-](?=[a-z]))?\w+(?:-\w+)*/g) ?? [];
     const lowerWordsOf = (/** @type {string} */ text) => wordsOf(text).map(word => word.toLowerCase());
+
+    const wordsWithGaps = (/** @type {string} */ text) => text.split(/…|\.{3}/).flatMap(part => [...lowerWordsOf(part), GAP]);
 
     /**
      * The greatest number of consecutive words that both lists have. A gap in `other` stands for any words,
@@ -60,12 +69,31 @@
      */
     const quoteScore = (query, quote) => {
         const words = lowerWordsOf(quote);
-        const withGaps = quote.split(GAP).flatMap(part => [...lowerWordsOf(part), GAP]);
-        const run = longestRun(lowerWordsOf(query), withGaps);
+        const run = longestRun(wordsWithGaps(query), wordsWithGaps(quote));
         if (run >= MIN_RUN || (run > 1 && run === words.length)) return run;
         // Within a sentence, "loading" and "moved" are ordinary words.
         const code = quote.match(CODE)?.[0];
         return code && (wordsOf(query).includes(code) || query.toUpperCase() === code) ? 1 : 0;
+    };
+
+    /**
+     * The score of each section to which `messages.js` leads for this query, by its URL.
+     * @param {string} query
+     */
+    const messageScores = query => {
+        const asked = wordsWithGaps(query.replace(/\bprimary\b/gi, "master").replace(/\bslave\b/gi, "replica"));
+        const textScore = (/** @type {string} */ text) => {
+            const run = longestRun(asked, wordsWithGaps(text));
+            return run >= Math.min(MIN_MESSAGE_RUN, wordsOf(text).length) ? run : 0;
+        };
+        /** @type {Map<string, number>} */
+        const scores = new Map();
+        for (const { urls, texts } of /** @type {import("./messages.js").Messages[]} */ (shared.messages)) {
+            const score = Math.max(...texts.map(textScore));
+            // The fraction keeps the sections in their order, and after an entry that quotes as many of the words.
+            urls.forEach((url, position) => scores.set(url, Math.max(scores.get(url) ?? 0, score - (position + 1) / (urls.length + 1))));
+        }
+        return scores;
     };
 
     /**
@@ -109,11 +137,13 @@
     const bestFirst = scored => scored.filter(({ score }) => score > 0).sort((one, other) => other.score - one.score);
 
     /**
-     * The sections whose quoted texts or keywords match, the best first.
+     * The sections whose quoted texts, messages or keywords match, the best first.
      * @param {Index} index
      * @param {string} query
+     * @param {string[]} urls The URL of each section.
      */
-    const matches = (index, query) => {
+    const matches = (index, query, urls) => {
+        const messages = messageScores(query);
         const stems = (/** @type {string} */ text) => new Set(index.pipeline.run(lowerWordsOf(text)));
         const [asked, fields] = [stems(query), fieldsOf(query)];
         const itemScore = (/** @type {string} */ item) => {
@@ -126,17 +156,30 @@
             const quotes = [...doc.body.matchAll(QUOTE)].map(([, quote]) => quoteScore(query, quote));
             const list = doc.body.match(KEYWORDS)?.[1] ?? "";
             const items = list ? list.replace(FIELD, "").split(",").map(itemScore) : [];
-            return { ref, doc, score: Math.max(0, ...quotes) + Math.max(0, ...items) + fieldScore(fields, fieldsOf(list)) };
+            const message = messages.get(urls[Number(ref)]) ?? 0;
+            return { ref, doc, score: Math.max(message, ...quotes) + Math.max(0, ...items) + fieldScore(fields, fieldsOf(list)) };
         }));
     };
 
     /**
-     * The sections that mention a field of the query, the best first. mdBook takes a name and its value for one
-     * word, so it finds neither the name with another value nor the name alone.
+     * The sections that mention a Sentinel event or an error code, first those that do so most often.
+     * @param {Index} index
+     * @param {string} code
+     */
+    const codeMentions = (index, code) => bestFirst(Object.entries(index.documentStore.docs).map(([ref, doc]) => {
+        const score = doc.body.includes(code) ? wordsOf(doc.body).filter(word => word === code).length : 0;
+        return { ref, doc, score, words: [code.replace(/^[+-]/, "")] };
+    }));
+
+    /**
+     * The sections that mention a code or a field of the query, the best first. mdBook takes a name and its value
+     * for one word, so it finds neither the name with another value nor the name alone.
      * @param {Index} index
      * @param {string} query
      */
     const mentions = (index, query) => {
+        const [, event, errorCode] = query.match(PASTED_CODE) ?? [];
+        if (event ?? errorCode) return codeMentions(index, event ?? errorCode);
         const fields = fieldsOf(query);
         if (fields.length === 0) return [];
         // Within a log line or a sentence, a name such as "id" is an ordinary word.
@@ -154,5 +197,5 @@
         return sections.filter(({ vocabulary }) => wanted.some(({ name }) => name.split("_").every(word => vocabulary.has(word))));
     };
 
-    Reflect.get(globalThis, "haSearch").pasted = { matches, mentions };
+    shared.pasted = { matches, mentions };
 }

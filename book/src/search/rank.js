@@ -29,8 +29,7 @@
     /** @type {Ranker} */
     shared.ranker = (docs, urls) => {
         /** @type {import("./terms.js").Terms} */
-        const { normalise, parser } = shared.terms;
-        const parse = parser(Object.values(docs).flatMap(doc => [...doc.body.matchAll(SUBJECT)].map(([, json]) => JSON.parse(json))));
+        const { normalise, withoutNoise, parser } = shared.terms;
         const sections = Object.entries(docs).map(([ref, doc]) => ({
             ref,
             doc,
@@ -81,9 +80,12 @@
             });
         };
 
+        const allSubjects = Object.values(docs).flatMap(doc => [...doc.body.matchAll(SUBJECT)].map(([, json]) => JSON.parse(json)));
+        const parse = parser(allSubjects, word => measure([normalise(word)]).count > 0);
+
         return wholeQuery => {
-            const query = wholeQuery.slice(0, MAX_QUERY);
-            const { stated, implied, isSymptom } = parse(query);
+            const query = withoutNoise(wholeQuery.slice(0, MAX_QUERY));
+            const { stated, implied, isSymptom, respaced } = parse(query);
             /** @type {Map<string, { term: Term, scores: number[] }>} */
             const unique = new Map();
             const add = (/** @type {Match[]} */ matches, /** @type {number} */ weight) => matches.map(match => {
@@ -98,7 +100,7 @@
             add(stated.flatMap(({ parts }) => parts), PART);
             const terms = [...unique.values()];
             const subjects = terms.filter(({ term }) => term.urls.length > 0);
-            const phrase = normalise(query);
+            const phrases = [normalise(query), respaced];
 
             const scored = sections.flatMap(({ ref, doc, url, heading, text }, index) => {
                 const isHere = (/** @type {{ scores: number[] }} */ { scores }) => scores[index] > 0;
@@ -107,8 +109,8 @@
                 if (!isRelevant) return [];
                 let score = sum(terms.map(({ scores }) => scores[index]));
                 // The query quotes a heading, a setting or a message.
-                if (asked.length > 1 && text.includes(phrase)) score *= asked.length;
-                const isWanted = heading === phrase || subjects.some(({ term }) => term.urls.includes(url));
+                if (asked.length > 1 && phrases.some(phrase => text.includes(phrase))) score *= asked.length;
+                const isWanted = phrases.includes(heading) || subjects.some(({ term }) => term.urls.includes(url));
                 if (SECONDARY.test(url) && !isWanted) score *= SECONDARY_WEIGHT;
                 if (isSymptom && url.startsWith("troubleshooting") && !url.endsWith("#troubleshooting")) score *= SYMPTOM_WEIGHT;
                 return { ref, doc, score, words: (asked.some(isHere) ? asked : terms).filter(isHere).flatMap(({ term }) => term.names) };

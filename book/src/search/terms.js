@@ -8,8 +8,13 @@
  * @property {string[]} urls The sections that explain it.
  */
 /** @typedef {{ term: Term, parts: Match[] }} Match A term in a query. "replica lag" has two parts. */
-/** @typedef {(query: string) => { stated: Match[], implied: Match[], isSymptom: boolean }} Parser */
-/** @typedef {{ normalise(text: string): string, parser(subjects: Subject[]): Parser }} Terms */
+/** @typedef {(query: string) => { stated: Match[], implied: Match[], isSymptom: boolean, respaced: string }} Parser */
+/**
+ * @typedef {object} Terms
+ * @property {(text: string) => string} normalise
+ * @property {(text: string) => string} withoutNoise
+ * @property {(subjects: Subject[], isInBook: (word: string) => boolean) => Parser} parser
+ */
 
 {
     /** Each Chinese character is a token, so spaces around Latin words make no difference. */
@@ -27,6 +32,12 @@
     const KEPT = new Set(["only", "off"]);
     /** `host:port`, an IP address or a time. Those of a pasted error would match any example in the book. */
     const ADDRESS = /\b(?:[a-z\d.-]*:\d{4,5}\b|\d+(?:\.\d+){3}\b|\d\d:\d\d:[\d.]+)/gi;
+    /** What precedes the message in a log line: `1:M 26 Dec 2026 03:12:45.120 # `. */
+    const LOG_PREFIX = /(?:\d+:[A-Z] )?\d\d [A-Z][a-z]{2} (?:\d{4} )?[\d:.]+ [.*#-] /g;
+    /** What precedes an error reply in `redis-cli`, with the code that identifies nothing. */
+    const REPLY_PREFIX = /\(error\) (?:ERR )?/g;
+    /** A node ID, run ID or replication ID. */
+    const ID = /\b[\da-f]{40}\b/g;
     /** Each of these words, or another of its names, says that something is wrong. */
     const TROUBLE = ["not", "down", "stuck", "error", "fail", "refused", "timeout", "repeatedly", "lost"];
     /** Such a question is about how Redis works, even if it names a failure. */
@@ -60,14 +71,51 @@
         return spaced.join("").split(" ").filter(Boolean);
     };
 
+    /** Removes the parts of a pasted line that say nothing about its subject. */
+    const withoutNoise = (/** @type {string} */ text) =>
+        [LOG_PREFIX, REPLY_PREFIX, ADDRESS, ID].reduce((rest, noise) => rest.replace(noise, " "), text);
+
+    /**
+     * Makes a function that gives a query the spacing of the names: "switch over" becomes "switchover", and
+     * "splitbrain" becomes "split brain".
+     * @param {string[][]} names The tokens of each name.
+     * @param {(word: string) => boolean} isInBook
+     * @returns {(tokens: string[]) => string[]}
+     */
+    const respacer = (names, isInBook) => {
+        const english = names.filter(name => !HAN.test(name.join("")));
+        const patterns = new Set(english.map(patternOf));
+        const words = new Map(english.flat().map(word => [stem(word), word]));
+        const compounds = new Map(english.map(name => [stem(name.join("")), name]));
+        // The first word may have an ending, as in "switching over".
+        const join = (/** @type {string} */ first, /** @type {string} */ second) => {
+            if (patterns.has(patternOf([first, second]))) return undefined;
+            const word = words.get(stem(first + second)) ?? words.get(stem(stem(first) + second));
+            // The stemmer takes a word such as "al" or "s" for an ending.
+            return word && stem(word) !== stem(first) ? word : undefined;
+        };
+        return tokens => {
+            /** @type {string[]} */
+            const result = [];
+            for (const token of tokens) {
+                const joined = result.length > 0 && join(result[result.length - 1], token);
+                const compound = compounds.get(stem(token));
+                if (joined) result[result.length - 1] = joined;
+                else result.push(...(compound && compound.length > 1 && !isInBook(token) ? compound : [token]));
+            }
+            return result;
+        };
+    };
+
     /** @returns {Term[]} */
     const termsIn = (/** @type {Match[]} */ matches) => matches.flatMap(({ term, parts }) => [term, ...termsIn(parts)]);
 
     /** @type {Terms["parser"]} */
-    const parser = subjects => {
+    const parser = (subjects, isInBook) => {
         const terms = subjects.map(subject => ({ ...subject, patterns: [...new Set(subject.names.map(normalise))] }));
         const byPattern = new Map(terms.flatMap(term => term.patterns.map(pattern => [pattern, term])));
         const names = terms.flatMap(term => term.names.map(name => ({ term, tokens: tokensOf(name) })));
+        const respace = respacer(names.map(({ tokens }) => tokens), isInBook);
         const longestName = Math.max(0, ...names.map(({ tokens }) => tokens.length));
 
         /**
@@ -98,7 +146,7 @@
             urls[0]?.startsWith("troubleshooting") || TROUBLE.some(word => patterns.includes(normalise(word)));
 
         return query => {
-            const tokens = tokensOf(query.replace(ADDRESS, " "));
+            const tokens = respace(tokensOf(query));
             const stated = split(tokens, longestName);
             const sources = new Map(stated.flatMap(match => termsIn([match]).map(term => [term.patterns[0], match])));
             // "How many sentinels" has all parts of "number of sentinels".
@@ -108,9 +156,9 @@
             });
             // One word alone, such as `FAIL`, names a subject.
             const isSymptom = tokens.length > 1 && !STUDY.test(query) && [...stated, ...implied].some(({ term }) => isTrouble(term));
-            return { stated, implied, isSymptom };
+            return { stated, implied, isSymptom, respaced: patternOf(tokens) };
         };
     };
 
-    Reflect.get(globalThis, "haSearch").terms = { normalise, parser };
+    Reflect.get(globalThis, "haSearch").terms = { normalise, withoutNoise, parser };
 }

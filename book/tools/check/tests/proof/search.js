@@ -147,6 +147,50 @@
         return wrong;
     };
 
+    /** Log lines, error replies and spellings, by the section that must be among the first three results. */
+    const MESSAGES = {
+        "runbooks.html#switchover": [
+            "switch over to a replica",
+            "switching over",
+            "switch-over with Sentinel",
+            "FAILOVER target HOST and PORT is not a replica",
+            "(error) ERR FAILOVER requires connected replicas.",
+        ],
+        "runbooks.html#cluster-switchover": ["switch over in a cluster"],
+        "reference-sentinel.html#events-of-a-failover": [
+            "1:X 26 Dec 2026 03:12:45.120 # -failover-abort-slave-timeout master mymaster 10.0.0.1 6379",
+        ],
+        "runbooks.html#backup": ["how to back up"],
+        "ch02-offsets.html#the-backlog": ["back log"],
+        "ch05-failing-over.html#what-is-lost": ["splitbrain"],
+        "troubleshooting.html#repl-timeout": [
+            "Disconnecting timedout replica",
+            "Connection with replica … lost",
+            "1:M 26 Dec 2026 03:12:45.120 # Disconnecting timedout replica (streaming sync): 10.0.0.2:6379",
+            "1:M 26 Dec 2026 03:12:45.120 * Connection with replica redis-1.redis.svc:6379 lost.",
+        ],
+        "troubleshooting.html#masterdown": ["Connection with master lost.", "Connection with primary lost."],
+    };
+
+    /**
+     * Describes each of those, and each text of `messages.js`, whose section is not among the first three results.
+     * Without `isAllWanted`, one text stands for its group.
+     */
+    const messageMisses = async isAllWanted => {
+        const logged = text => `1:M 26 Dec 2026 03:12:45.120 # ${text.replaceAll("…", "10.0.0.2:6379")}`;
+        const listed = window.haSearch.messages.flatMap(({ urls, texts }) =>
+            urls.map(url => [url, (isAllWanted ? texts : texts.slice(0, 1)).map(logged)]));
+        const wrong = [];
+        for (const [url, queries] of [...Object.entries(MESSAGES), ...listed]) {
+            for (const query of queries) {
+                await firstHit(query);
+                const hits = [...document.querySelectorAll("#mdbook-searchresults a")].slice(0, 3);
+                if (!hits.some(hit => (hit.pathname + hit.hash).endsWith(`/${url}`))) wrong.push(`${query}: no ${url}`);
+            }
+        }
+        return wrong;
+    };
+
     /** @type {(key: KeyboardEventInit) => boolean} Presses a key in the search bar. True if the search acts on it. */
     const actsOn = key => {
         const bar = document.getElementById("mdbook-searchbar");
@@ -154,5 +198,5 @@
         return !bar.dispatchEvent(new KeyboardEvent("keydown", { ...key, bubbles: true, cancelable: true }));
     };
 
-    Object.assign(window, { firstHit, pasted, misses, subjectMisses, symptomMisses, actsOn });
+    Object.assign(window, { firstHit, pasted, misses, subjectMisses, symptomMisses, messageMisses, actsOn });
 }

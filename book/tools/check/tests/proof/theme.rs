@@ -68,6 +68,8 @@ fn the_search_finds_the_entry_of_a_pasted_error_first() {
         reader.holds("pasted().length > 100");
         assert_eq!(reader.value("misses()"), json!([]));
         assert_eq!(reader.value("symptomMisses()"), json!([]), "{language}");
+        let misses = reader.value(&format!("messageMisses({})", book_check::is_all_wanted()));
+        assert_eq!(misses, json!([]), "{language}");
         // A subject still leads to its chapter.
         assert_eq!(reader.value("firstHit('PSYNC2').then(hit => hit.includes('/ch03-'))"), true);
         reader.assert_no_errors();
