@@ -13,6 +13,7 @@ mod guide_links;
 mod html;
 mod pairwise;
 mod parameters;
+mod procedures;
 mod quoted_errors;
 mod remedies;
 mod rendered;

@@ -41,7 +41,7 @@ fn lines(paste: Paste<'_>, language: &dyn Language) -> Vec<String> {
                 let (prompt, command) = (escape(prompt), escape(command));
                 format!("<span class=\"typed\"><span class=\"prompt\">{prompt}&gt; </span>{command}</span>")
             }
-            Action::Repeat => {
+            Action::Repeat | Action::RepeatAll(_) => {
                 let label =
                     match has_output {
                         true => language

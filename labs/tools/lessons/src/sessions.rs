@@ -16,12 +16,13 @@ mod action;
 mod block;
 mod directive;
 mod group;
+mod include;
 pub mod markdown;
 mod on;
 mod paste;
 mod shell;
 
-pub use action::{Action, LinkState};
+pub use action::{Action, LinkState, Until};
 pub use block::{Block, Step, blocks};
 pub use group::{Group, PAGE_PORTS, first_line, group_name, groups};
 pub use on::On;

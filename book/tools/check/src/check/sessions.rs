@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 
 use super::session_library::{Script, Session, SessionLibrary};
-use super::{Options, exemptions, pairwise, read};
+use super::{Options, exemptions, pairwise, procedures, read};
 use crate::selection::Selection;
 use crate::session::{Cost, Edit, Outcome, Programs, Runner, installed_releases, uses_library};
 use book_preprocessor::problem::Problem;
@@ -76,6 +76,7 @@ pub(super) fn run(workspace: &Workspace, options: &Options, wanted: fn(&Script) 
     let mut findings = Findings { problems, costs: Vec::new() };
     findings.problems.extend(exemptions::check(&library));
     findings.problems.extend(pairwise::check(&library));
+    findings.problems.extend(procedures::check(&library));
     let mut runs = plan(&library, options, &mut findings.problems);
     let is_ours = |run: &Run<'_>| run.tests_our_code() && !run.tests_libraries();
     runs.retain(|run| wanted(&run.script) && (!options.ours || is_ours(run)));

@@ -4,6 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, anyhow, ensure};
+use book_preprocessor::markdown::LineError;
 use book_preprocessor::session::{self, Action, Group};
 use book_preprocessor::workspace::Workspace;
 
@@ -53,10 +54,22 @@ pub fn of_page(workspace: &Workspace, file: &Path) -> Result<Vec<Section>> {
     let text = fs::read_to_string(workspace.root.join(file))
         .with_context(|| format!("cannot read {}", file.display()))?;
     let page = file.file_name().unwrap_or_default().to_string_lossy();
-    let groups = session::groups(&page, &text)
-        .and_then(|groups| groups.iter().try_for_each(rules::check).map(|()| groups))
+    let groups = shown_groups(workspace, &page, &text)
         .map_err(|error| anyhow!("{}:{}: {}", file.display(), error.line, error.what))?;
     let section =
         |group: Group| Section { name: format!("{page}#{}", group.blocks[0].name), file: file.into(), group };
     Ok(groups.into_iter().map(section).collect())
+}
+
+/// The groups as the page shows them, with the blocks that they include.
+fn shown_groups(workspace: &Workspace, page: &str, text: &str) -> Result<Vec<Group>, LineError> {
+    let read = |name: &str| Ok(fs::read_to_string(workspace.src().join(name))?);
+    let mut groups = session::groups(page, text)?;
+    for group in &mut groups {
+        for block in std::mem::take(&mut group.blocks) {
+            group.blocks.extend(block.shown_on(page, read)?);
+        }
+        rules::check(group)?;
+    }
+    Ok(groups)
 }

@@ -6,6 +6,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use book_preprocessor::session::{Action, Block, Destination, Group, Paste, Servers, first_line};
 use regex::Regex;
+use supervisor::Deadline;
 
 use super::Options;
 use super::groups::START;
@@ -26,6 +27,9 @@ const TYPING: Duration = Duration::from_secs(2);
 
 /// How long that reader keeps watching after the page's result has appeared. The result must last.
 const WATCHING: Duration = Duration::from_secs(30);
+
+/// How long a reader repeats a check before giving up.
+const REPEATING: Duration = Duration::from_mins(2);
 
 pub(super) struct Reader<'a> {
     options: &'a Options,
@@ -67,13 +71,26 @@ impl<'a> Reader<'a> {
 
     /// Follows a block. After a failure, both terminals are at their prompts.
     pub(super) fn follow(&mut self, block: &Block, masks: &mut Masks) -> Result<()> {
-        let result = block.pastes().into_iter().try_for_each(|paste| self.follow_paste(block, paste, masks));
+        let result = block.pastes().into_iter().try_for_each(|paste| self.repeat_paste(block, paste, masks));
         if result.is_err() {
             // In some shells, Ctrl-C ends only the current command of a paste.
             let _ = block.steps.iter().any(|_| self.terminal.interrupt().is_ok());
             self.second.interrupt()?;
         }
         result
+    }
+
+    /// Follows a paste until its output matches, if the page says to repeat it, and otherwise once.
+    fn repeat_paste(&mut self, block: &Block, paste: Paste<'_>, masks: &mut Masks) -> Result<()> {
+        let is_repeated =
+            paste.actions().any(|action| matches!(action, Action::Repeat | Action::RepeatAll(_)));
+        let deadline = Deadline::after(REPEATING);
+        loop {
+            let result = self.follow_paste(block, paste, masks);
+            if result.is_ok() || !is_repeated || !deadline.pause() {
+                return result;
+            }
+        }
     }
 
     fn follow_paste(&mut self, block: &Block, paste: Paste<'_>, masks: &mut Masks) -> Result<()> {

@@ -13,13 +13,19 @@ pub(super) const AIRPLAY_PORT: u16 = 7000;
 
 const LOOPBACK: &str = "bind 127.0.0.1";
 
-/// The commands that a hidden wait may repeat. A reader who types leaves them out, so they must only read.
-static READS: LazyLock<Regex> = LazyLock::new(|| {
-    let commands = "PING|ROLE|INFO|GET|EXISTS|DBSIZE|CLUSTER (INFO|NODES|REPLICAS|MIGRATION STATUS|GETSLOTMIGRATIONS)|\
-                    SENTINEL (REPLICAS|CKQUORUM|GET-MASTER-ADDR-BY-NAME)";
-    Regex::new(&format!(r"^\w+-cli (--cluster check|(-c )?-p \d+ ({commands}))( |$)"))
-        .expect("a fixed pattern")
-});
+/// Whether the command is known to change nothing. A reader who types leaves the hidden waits out, so they
+/// must only read.
+pub(crate) fn only_reads(command: &str) -> bool {
+    static READS: LazyLock<Regex> = LazyLock::new(|| {
+        let commands = "PING|ROLE|INFO|GET|EXISTS|DBSIZE|CONFIG GET|\
+                        CLUSTER (INFO|NODES|REPLICAS|MIGRATION STATUS|GETSLOTMIGRATIONS)|\
+                        SENTINEL (REPLICAS|CKQUORUM|GET-MASTER-ADDR-BY-NAME)";
+        let of_cluster = r"--cluster (check|call \S+ CLUSTER NODES)";
+        Regex::new(&format!(r"^(grep|\w+-cli ({of_cluster}|(-c )?-p \d+ ({commands})))( |$)"))
+            .expect("a fixed pattern")
+    });
+    READS.is_match(command)
+}
 
 pub(super) fn check(group: &Group) -> Result<(), LineError> {
     for (index, block) in group.blocks.iter().enumerate() {
@@ -49,13 +55,15 @@ fn check_visibility(block: &Block, has_first_line: bool) -> Result<()> {
         for action in paste.actions() {
             match action {
                 Action::Wait { command, .. } => {
-                    ensure!(READS.is_match(command), "`{command}` is hidden, so it must be a known read");
+                    ensure!(only_reads(command), "`{command}` is hidden, so it must be a known read");
                 }
                 Action::Shown { .. }
                 | Action::Typed { .. }
                 | Action::Interrupt(_)
                 | Action::Type(_)
                 | Action::Beside
+                | Action::Repeat
+                | Action::RepeatAll(_)
                 | Action::Stop(_)
                 | Action::Expect(_)
                 | Action::Mask(_)

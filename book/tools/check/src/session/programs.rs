@@ -32,6 +32,9 @@ pub(super) const FILE_COMMANDS: [&str; 8] = ["cat", "cp", "mv", "mkdir", "grep",
 /// Filters the output of the previous program in a pipeline.
 const FILTER: &str = "awk";
 
+/// They rearrange that output, and get no file or program as an argument.
+pub(super) const FORMATTERS: [&str; 3] = ["head", "sort", "xargs"];
+
 /// The server programs. They keep running, and the page shows part of their log.
 const SERVERS: [&str; 5] = ["ha-server", "ha-proxy", "redis-server", "valkey-server", OLD_SERVER];
 
@@ -112,7 +115,8 @@ impl Programs {
                 in_folder(&folder, name).with_context(|| format!("no `{name}` in {}", folder.display()))?;
             programs = programs.with_installed(name, path);
         }
-        let names = OF_REDIS.into_iter().chain(FILE_CHECKERS).chain([FILTER]).chain(FILE_COMMANDS);
+        let names =
+            OF_REDIS.into_iter().chain(FILE_CHECKERS).chain([FILTER]).chain(FORMATTERS).chain(FILE_COMMANDS);
         let old = programs.real.get("redis-7").map(|[server, _]| (OLD_SERVER, server.clone()));
         let installed = names.filter_map(|name| Some((name, on_path(name)?))).chain(old);
         let programs = installed.fold(programs, |programs, (name, path)| programs.with_installed(name, path));
@@ -193,8 +197,8 @@ impl Programs {
         // The author's own passwords must not reach a session.
         command.env_remove("REDISCLI_AUTH").env_remove("VALKEYCLI_AUTH");
         // `--cluster` must be the first argument, and its output does not depend on `--no-raw`.
-        let is_cluster = arguments.first().is_some_and(|word| word == "--cluster");
-        command.args(first.iter().filter(|word| !is_cluster || *word != "--no-raw"));
+        let sets_format = arguments.first().is_some_and(|word| word == "--cluster" || word == "--raw");
+        command.args(first.iter().filter(|word| !sets_format || *word != "--no-raw"));
         Ok(command)
     }
 }

@@ -1,7 +1,9 @@
 //! Runs a session with real processes and sockets, and a timeout for every step.
 
+mod checks;
 mod client_impact;
 mod commands;
+mod ending;
 mod servers;
 mod values;
 
@@ -11,7 +13,7 @@ use std::net::{Ipv4Addr, SocketAddr, UdpSocket};
 use std::ops::RangeInclusive;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use supervisor::Deadline;
@@ -127,9 +129,14 @@ impl Runner {
             ports: Ports::avoiding(blocks.iter().map(|block| &*block.text)),
             servers: BTreeMap::new(),
             addresses: BTreeMap::new(),
+            start_commands: BTreeMap::new(),
+            frozen: BTreeSet::new(),
             old_ports: BTreeSet::new(),
             remembered: BTreeMap::new(),
             baseline: None,
+            disturbances: Vec::new(),
+            longest_stall: Duration::ZERO,
+            expected_difference: None,
             background: Vec::new(),
             client: None,
             is_beside: false,
@@ -140,15 +147,13 @@ impl Runner {
             outcome,
         };
         for block in blocks.iter().filter(|block| block.runs_on(server, None)) {
-            for step in &block.steps {
-                if let Err(what) = session.step(block, step) {
-                    // Later steps depend on this one, so stop instead of reporting follow-up errors.
-                    session.outcome.problems.push((step.line, format!("{what:#}")));
-                    return session.outcome;
-                }
+            if let Err((line, what)) = session.play(block) {
+                // Later steps depend on this one, so stop instead of reporting follow-up errors.
+                session.outcome.problems.push((line, format!("{what:#}")));
+                return session.outcome;
             }
         }
-        if let Err(what) = session.end_client() {
+        if let Err(what) = session.end() {
             session.outcome.problems.push((blocks.last().map_or(0, |block| block.line), format!("{what:#}")));
         }
         session.outcome
@@ -178,12 +183,22 @@ struct Session<'a> {
     servers: BTreeMap<u16, Process>,
     /// The actual address at which each server was last started, by its port on the page.
     addresses: BTreeMap<u16, SocketAddr>,
+    /// The command that has last started each server, by its port on the page.
+    start_commands: BTreeMap<u16, String>,
+    /// The servers that `kill -STOP` has frozen.
+    frozen: BTreeSet<u16>,
     /// The ports on the page at which the version before an upgrade has run.
     old_ports: BTreeSet<u16>,
     /// What `#values remember` has found, each value with a copy that had it.
     remembered: BTreeMap<values::Value, String>,
     /// What `#cost baseline` has measured.
     baseline: Option<Cost>,
+    /// When each hidden action has ended, such as a fault or the operator's pause.
+    disturbances: Vec<Instant>,
+    /// The longest time for which a client could not write after the last of them.
+    longest_stall: Duration,
+    /// The text of a `#differs` whose block has not been played yet.
+    expected_difference: Option<String>,
     /// The background processes, each with its command without the `&`.
     background: Vec<(String, Process)>,
     /// The interactive client, and how many lines of its output have been consumed.
@@ -201,6 +216,26 @@ struct Session<'a> {
 }
 
 impl Session<'_> {
+    /// Runs a block. An error has the line that it is about.
+    #[expect(clippy::disallowed_methods, reason = "real processes run on the real clock")]
+    fn play(&mut self, block: &Block) -> Result<(), (usize, anyhow::Error)> {
+        let shows_commands = block.steps.iter().any(|step| step.action.shown().is_some());
+        if let Some(text) = self.expected_difference.take_if(|_| shows_commands) {
+            return self.expect_difference(block, &text).map_err(|error| (block.line, error));
+        }
+        if let Some(until) = block.repeated_until() {
+            return self.repeat_block(block, until).map_err(|error| (block.line, error));
+        }
+
+        for step in &block.steps {
+            self.step(block, step).map_err(|error| (step.line, error))?;
+            if matches!(step.action, Action::Run(_) | Action::Kill(_) | Action::Link { .. }) {
+                self.disturbances.push(Instant::now());
+            }
+        }
+        Ok(())
+    }
+
     /// Runs one step. An error ends the session, but different output is only recorded as a problem.
     fn step(&mut self, block: &Block, step: &Step) -> Result<()> {
         match &step.action {
@@ -223,7 +258,7 @@ impl Session<'_> {
                     }
                     false if *stays => (self.open(command)?, true),
                     false if is_beside || command.ends_with('&') => (self.in_background(command)?, true),
-                    false => (self.once(command)?.0, true),
+                    false => (self.as_typed(command)?.0, true),
                 };
                 self.compare(block, step.line, command, (expected, at), (&actual, complete));
             }
@@ -280,6 +315,9 @@ impl Session<'_> {
                 self.links.set(namespaces, pairs, *state)?;
             }
             Action::Repeat => self.repeats = true,
+            Action::RepeatAll(_) => bail!("this `#repeat` must be the first line of its block"),
+            Action::Differs(text) => self.expected_difference = Some(text.clone()),
+            Action::Ending(ports) => self.end_procedure(ports)?,
             Action::Resumed => self.await_writers()?,
             Action::Lost { count, row } => self.count_lost(count, row.as_deref())?,
             Action::RememberCost => self.baseline = Some(self.stop_writers()?),
@@ -287,7 +325,12 @@ impl Session<'_> {
             Action::RememberValues => self.remember_values()?,
             Action::CheckValues { kept } => self.check_values(*kept)?,
             Action::Include { .. } | Action::If { .. } => bail!("the directive has not been expanded"),
-            Action::Mask(_) | Action::On(_) | Action::Exempt(_) | Action::Slow | Action::Vary(_) => {}
+            Action::Mask(_)
+            | Action::On(_)
+            | Action::Exempt(_)
+            | Action::Unfinished
+            | Action::Slow
+            | Action::Vary(_) => {}
             Action::Limit(seconds) => self.limit = self.runner.limit.max(Duration::from_secs(*seconds)),
             Action::File { name, content } => {
                 name.split(' ').try_for_each(|name| self.append(name, content))?;
@@ -371,6 +414,12 @@ impl Session<'_> {
         Ok(self.on_page(&output[seen..]))
     }
 
+    /// Fails if the session has left something unchecked.
+    fn end(&mut self) -> Result<()> {
+        ensure!(self.expected_difference.is_none(), "no block follows `#differs`");
+        self.end_client()
+    }
+
     /// Ends the interactive client, if there is one.
     fn end_client(&mut self) -> Result<()> {
         let Some((mut process, seen)) = self.client.take() else { return Ok(()) };
@@ -423,7 +472,7 @@ impl Session<'_> {
     fn repeat(&mut self, command: &str, expected: &[String]) -> Result<Vec<String>> {
         let deadline = Deadline::after(self.limit);
         loop {
-            let (output, _) = self.once(command)?;
+            let (output, _) = self.as_typed(command)?;
             if compare::matches(expected, &output, &self.masks) {
                 return Ok(output);
             }

@@ -2,7 +2,8 @@
 //! client libraries' writers, which print the same format.
 
 use std::fmt;
-use std::time::Duration;
+use std::ops::Range;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
 use serde::Deserialize;
@@ -84,8 +85,14 @@ pub(super) fn await_recovery(tally: &Process, limit: Duration) -> Result<()> {
     Ok(())
 }
 
-/// Stops the client, and reads its report.
-pub(super) fn finish(mut tally: Process, limit: Duration) -> Result<Cost> {
+/// Stops the client, and reads its report. Also returns the longest time for which the client could not write
+/// after the last of the `disturbances`.
+pub(super) fn finish(
+    mut tally: Process,
+    limit: Duration,
+    disturbances: &[Instant],
+) -> Result<(Cost, Duration)> {
+    let ago_ms: Vec<u64> = disturbances.iter().map(|time| time.elapsed().as_millis() as u64).collect();
     tally.interrupt();
     let lines = tally.output(Deadline::after(limit), |_| false);
     let (report, writes) = lines.split_last().context("the tally printed nothing")?;
@@ -97,23 +104,43 @@ pub(super) fn finish(mut tally: Process, limit: Duration) -> Result<Cost> {
     );
     let writes: Vec<Write> =
         writes.iter().map(|line| serde_json::from_str(line)).collect::<Result<_, _>>()?;
-    Ok(Cost { lost: lost.len(), outage_ms: outage_ms(&writes) })
+
+    // The client has its own clock, on which its last write has just ended.
+    let now_ms = writes.last().map_or(0, |write| write.done_ms);
+    let disturbed_ms: Vec<u64> = ago_ms.iter().map(|ago| now_ms.saturating_sub(*ago)).collect();
+    let stall = Duration::from_millis(longest_stall_ms(&outages(&writes), &disturbed_ms));
+    Ok((Cost { lost: lost.len(), outage_ms: outage_ms(&writes) }, stall))
 }
 
-/// A key is unavailable from a failed write until its next write ends, and during a slow write. The
-/// longest gap between any two acknowledgements would miss the failure of a single shard.
 fn outage_ms(writes: &[Write]) -> u64 {
-    let (mut total, mut counted_until) = (0, 0);
+    outages(writes).iter().map(|outage| outage.end - outage.start).sum()
+}
+
+/// The periods in which some key was unavailable: from a failed write until its next write ends, and during a
+/// slow write. The longest gap between any two acknowledgements would miss the failure of a single shard.
+fn outages(writes: &[Write]) -> Vec<Range<u64>> {
+    let mut outages: Vec<Range<u64>> = Vec::new();
     for (index, write) in writes.iter().enumerate() {
         let end = match write.is_acknowledged() {
             true if write.done_ms - write.sent_ms <= SLOW_MS => continue,
             true => write.done_ms,
             false => writes.get(index + KEYS).unwrap_or(write).done_ms,
         };
-        total += end.saturating_sub(write.sent_ms.max(counted_until));
-        counted_until = counted_until.max(end);
+        match outages.last_mut() {
+            Some(previous) if write.sent_ms <= previous.end => previous.end = previous.end.max(end),
+            _ => outages.push(write.sent_ms..end.max(write.sent_ms)),
+        }
     }
-    total
+    outages
+}
+
+/// The longest part of an outage that comes after its last disturbance.
+fn longest_stall_ms(outages: &[Range<u64>], disturbed_ms: &[u64]) -> u64 {
+    let stalls = outages.iter().map(|outage| {
+        let last = disturbed_ms.iter().filter(|time| outage.contains(time)).max();
+        outage.end - last.unwrap_or(&outage.start)
+    });
+    stalls.max().unwrap_or(0)
 }
 
 #[cfg(test)]
@@ -140,6 +167,13 @@ mod tests {
         let exceeds = |lost, outage_ms| Cost { lost, outage_ms }.exceeds(Cost { lost: 1, outage_ms: 7_000 });
         assert!(!exceeds(0, 0) && !exceeds(2, 9_000));
         assert!(exceeds(948, 7_000) && exceeds(1, 61_000));
+    }
+
+    #[test]
+    fn a_stall_begins_at_the_last_disturbance_of_its_outage() {
+        let outages = [1_000..90_000, 100_000..102_000];
+        assert_eq!(longest_stall_ms(&outages, &[500, 95_000]), 89_000);
+        assert_eq!(longest_stall_ms(&outages, &[20_000, 50_000]), 40_000);
     }
 
     #[test]

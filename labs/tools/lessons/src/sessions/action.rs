@@ -14,6 +14,15 @@ pub enum LinkState {
     Slow(u32),
 }
 
+/// When the operator may stop repeating a block.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Until {
+    /// Every command prints what the page shows.
+    OutputMatches,
+    /// Every command prints a replication offset, and none is lower than the first.
+    CaughtUp,
+}
+
 /// The action of one line.
 #[derive(Clone, Debug)]
 pub enum Action {
@@ -115,6 +124,14 @@ pub enum Action {
     Mask(String),
     /// `#repeat`: the next shown command is repeated until its output matches. The page says so.
     Repeat,
+    /// `#repeat all` or `#repeat offsets`, as a block's first line: its commands are repeated together.
+    RepeatAll(Until),
+    /// `#differs text`: the next block must stop the operator, with `text` in an output that is not the page's.
+    Differs(String),
+    /// `#ending port…`: checks that a procedure has left these nodes fit for service.
+    Ending(Vec<u16>),
+    /// `#unfinished reason`: the test does not follow its procedure to the end, so it has no `#ending`.
+    Unfinished,
     /// `#include name old=new…`: plays the blocks of another session.
     Include {
         /// The session's name, or `page.md#name`.
@@ -208,6 +225,10 @@ impl Action {
             | Action::Limit(_)
             | Action::Mask(_)
             | Action::Repeat
+            | Action::RepeatAll(_)
+            | Action::Differs(_)
+            | Action::Ending(_)
+            | Action::Unfinished
             | Action::Include { .. }
             | Action::Slow
             | Action::Vary(_)

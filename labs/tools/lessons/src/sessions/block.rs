@@ -1,7 +1,7 @@
 //! Parses one terminal block into steps.
 
 use crate::sessions::markdown::{self, Fenced, LineError};
-use crate::sessions::{Action, On, directive};
+use crate::sessions::{Action, On, Until, directive};
 
 /// A `session` or `console` block.
 #[derive(Clone, Debug)]
@@ -88,37 +88,6 @@ impl Block {
         })
     }
 
-    /// The block with each of these texts replaced. A replacement is not replaced again, so two ports can
-    /// be swapped.
-    pub fn replaced(&self, replacements: &[(String, String)]) -> Result<Block, LineError> {
-        let (mut text, mut rest) = (String::new(), self.text.as_str());
-        while let Some(ch) = rest.chars().next() {
-            let same = &rest[..ch.len_utf8()];
-            let found = replacements.iter().find(|(old, _)| rest.starts_with(old));
-            let (old, new) = found.map_or((same, same), |(old, new)| (old, new));
-            text.push_str(new);
-            rest = &rest[old.len()..];
-        }
-        let Block { ref name, line, indentation, .. } = *self;
-        let body = (line + 1..).zip(text.lines()).collect();
-        let fenced = Fenced { line, opening: "", kind: "session", name, indentation, body, closing: None };
-        let mut replaced = Block::parse(&fenced)?;
-
-        // In `#include NAME old=new`, `old` is a text of the included session, which is not replaced yet.
-        for step in &mut replaced.steps {
-            let Some(original) = self.steps.iter().find(|original| original.line == step.line) else {
-                continue;
-            };
-            let mut original = original.action.clone();
-            for ((old, _), (original_old, _)) in
-                step.action.replacements().iter_mut().zip(original.replacements())
-            {
-                old.clone_from(original_old);
-            }
-        }
-        Ok(replaced)
-    }
-
     /// Whether the block begins a new group, if the previous one has this name.
     pub fn begins_group_after(&self, group: &str) -> bool {
         !self.name.is_empty() && self.name != group
@@ -130,6 +99,14 @@ impl Block {
             Action::On(on) => Some(on),
             _ => None,
         })
+    }
+
+    /// How long the operator repeats the whole block, if the page says to.
+    pub fn repeated_until(&self) -> Option<Until> {
+        match self.steps.first()?.action {
+            Action::RepeatAll(until) => Some(until),
+            _ => None,
+        }
     }
 
     /// The servers that the block's `#on` names, if it has one.
@@ -166,16 +143,6 @@ mod tests {
     use super::*;
 
     #[test]
-    fn ports_can_be_swapped_in_a_block_that_includes_another() {
-        let text = "```session s\n#if a #include step 7000=7001\n```";
-        let block = Block::parse(&markdown::blocks(text, "session").next().unwrap()).unwrap();
-        let pair = |old: &str, new: &str| (old.to_string(), new.to_string());
-        let mut swapped = block.replaced(&[pair("7000", "7001"), pair("7001", "7000")]).unwrap();
-        // The step was for 7001, so now it is for 7000.
-        assert_eq!(swapped.steps[0].action.replacements(), [pair("7000", "7000")]);
-    }
-
-    #[test]
     fn session_errors_have_line_numbers() {
         let parse = |body: &str| {
             let text = format!("```session s\n{body}\n```");
@@ -206,6 +173,9 @@ mod tests {
             "#lost ..5",
             "#lost 1..x ~ row",
             "#repeat 3",
+            "#differs",
+            "#ending 7000",
+            "#unfinished",
             "#resumed 3",
             "#include",
             "#include a b",

@@ -4,7 +4,7 @@ use std::net::Ipv4Addr;
 
 use anyhow::{Context, Result, anyhow, ensure};
 
-use crate::sessions::{Action, LinkState, On, is_id};
+use crate::sessions::{Action, LinkState, On, Until, is_id};
 
 /// Parses a directive, without its `#`.
 pub(crate) fn parse(text: &str) -> Result<Action> {
@@ -14,7 +14,7 @@ pub(crate) fn parse(text: &str) -> Result<Action> {
         || rest.split_once(" ~ ").with_context(|| format!("`#{name}` has two parts, with ` ~ ` between"));
     match name {
         "start" | "run" | "wait" | "file" | "mask" | "id" | "interrupt" | "on" | "exempt" | "include"
-        | "vary" | "given" | "type" | "stop" | "expect"
+        | "vary" | "given" | "type" | "stop" | "expect" | "differs" | "unfinished"
             if rest.is_empty() =>
         {
             Err(anyhow!("`#{name}` needs more"))
@@ -68,6 +68,15 @@ pub(crate) fn parse(text: &str) -> Result<Action> {
         "limit" => {
             rest.parse().map(Action::Limit).map_err(|_| anyhow!("`#limit` needs seconds, not `{rest}`"))
         }
+        "differs" => Ok(Action::Differs(rest.into())),
+        "unfinished" => Ok(Action::Unfinished),
+        "ending" => {
+            let ports: Option<Vec<u16>> = rest.split_whitespace().map(|port| port.parse().ok()).collect();
+            let ports = ports.filter(|ports| ports.len() > 1);
+            ports.map(Action::Ending).context("`#ending` needs the ports of a master and its replicas")
+        }
+        "repeat" if rest == "all" => Ok(Action::RepeatAll(Until::OutputMatches)),
+        "repeat" if rest == "offsets" => Ok(Action::RepeatAll(Until::CaughtUp)),
         "repeat" | "slow" | "beside" | "resumed" if !rest.is_empty() => {
             Err(anyhow!("`#{name}` takes nothing more"))
         }

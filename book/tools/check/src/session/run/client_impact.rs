@@ -25,6 +25,11 @@ impl Session<'_> {
         Ok(())
     }
 
+    /// Whether a client is still writing.
+    pub(super) fn has_writers(&self) -> bool {
+        self.background.iter().any(|(command, _)| is_writer(command))
+    }
+
     /// Waits until the writes of each client succeed again.
     pub(super) fn await_writers(&self) -> Result<()> {
         let mut writers = self.background.iter().filter(|(command, _)| is_writer(command)).peekable();
@@ -41,7 +46,9 @@ impl Session<'_> {
 
         let mut total = Cost::default();
         for (command, process) in self.background.extract_if(.., |(command, _)| is_writer(command)) {
-            let cost = tally::finish(process, self.limit).with_context(|| format!("`{command}`"))?;
+            let finished = tally::finish(process, self.limit, &self.disturbances);
+            let (cost, stall) = finished.with_context(|| format!("`{command}`"))?;
+            self.longest_stall = self.longest_stall.max(stall);
             total.lost += cost.lost;
             total.outage_ms = total.outage_ms.max(cost.outage_ms);
         }

@@ -41,6 +41,20 @@ impl Session<'_> {
         Ok(result)
     }
 
+    /// Like [`Self::once`], for a shown command. As in a shell, a client that writes into a pipe prints its
+    /// reply without quotes and numbers.
+    pub(super) fn as_typed(&mut self, command: &str) -> Result<(Vec<String>, bool)> {
+        let is_piped = stages(command).len() > 1;
+        match command.split_once("-cli ") {
+            Some((client, arguments))
+                if is_piped && !client.contains(' ') && !arguments.starts_with("--cluster") =>
+            {
+                self.once(&format!("{client}-cli --raw {arguments}"))
+            }
+            _ => self.once(command),
+        }
+    }
+
     /// Repeats a command until its output contains `text`.
     pub(super) fn wait(&mut self, command: &str, text: &str) -> Result<()> {
         let deadline = Deadline::after(self.limit);

@@ -73,6 +73,8 @@ impl Session<'_> {
         self.servers.insert(page_port, process);
         self.has_sentinels |= line.arguments.iter().any(|arg| arg == "--sentinel");
         self.addresses.insert(page_port, address);
+        self.start_commands.insert(page_port, command.into());
+        self.frozen.remove(&page_port);
         Ok((self.on_page(&output), false))
     }
 
@@ -96,6 +98,9 @@ impl Session<'_> {
                 .wait(Deadline::after(self.limit))
                 .with_context(|| format!("{pid} does not end"))?;
         }
+
+        self.frozen.retain(|frozen| Some(*frozen) != port);
+        self.frozen.extend(port.filter(|_| signal == "-STOP"));
         Ok(())
     }
 
@@ -121,7 +126,7 @@ impl Session<'_> {
     }
 
     /// The text of a server's configuration file. It is empty if the command names none.
-    fn config_file(&self, line: &CommandLine) -> String {
+    pub(super) fn config_file(&self, line: &CommandLine) -> String {
         let file = line.arguments.first().map(|name| self.folder.path().join(name));
         file.and_then(|file| std::fs::read_to_string(file).ok()).unwrap_or_default()
     }
