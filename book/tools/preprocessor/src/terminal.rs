@@ -47,7 +47,7 @@ fn lines(paste: Paste<'_>, language: &dyn Language) -> Vec<String> {
                 let prompt = format!("<span class=\"prompt\">{}&gt; </span>", escape(prompt));
                 format!("<span class=\"typed\"{data}>{prompt}{}</span>", escape(command))
             }
-            Action::Repeat => {
+            Action::Repeat | Action::RepeatAll(_) => {
                 let label =
                     match has_output {
                         true => language
