@@ -4,8 +4,9 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 use core_types::{Frame, Millis};
+use keyspace::Keyspace;
+use sim::World;
 use sim::nodes::rules;
-use sim::{HostId, World};
 
 use crate::roster::{Host, Roster};
 use crate::state::Name;
@@ -99,10 +100,9 @@ impl Ledger {
         why.as_deref()
     }
 
-    /// The keys of all writes that this host stores, whether or not they were acknowledged.
-    pub(crate) fn held_by(&self, world: &World<'_>, id: HostId) -> BTreeSet<String> {
-        let Some(node) = rules::node(world, id) else { return BTreeSet::new() };
-        let data = node.keyspace().db(0);
+    /// The keys of all writes in this data set, whether or not they were acknowledged.
+    pub(crate) fn held_in(&self, keyspace: &Keyspace) -> BTreeSet<String> {
+        let data = keyspace.db(0);
         let held = self.writes.iter().filter(|write| data.get(write.key.as_bytes()).is_some());
         held.map(|write| write.key.clone()).collect()
     }

@@ -2,9 +2,8 @@
 //!
 //! Records never change afterwards, so a run gives the same result whether it is played in parts or at once.
 
-use std::collections::BTreeSet;
-
 use core_types::{ArgsBuf, Millis};
+use keyspace::rdb;
 use serde::Serialize;
 use sim::nodes::schedules::{Exchange, ScriptedClient};
 use sim::nodes::{NodeHost, rules};
@@ -186,10 +185,15 @@ impl Observer {
         let Some(index) = self.roster.index(name) else { return };
         let host = &mut self.roster.0[index];
         if let Some(node) = rules::node(world, host.id).filter(|node| !node.is_loading()) {
-            // A snapshot is older than the writes of a scene.
-            let appends = node.config().appendonly;
-            host.on_disk =
-                OnDisk::Keys(if appends { self.ledger.held_by(world, host.id) } else { BTreeSet::new() });
+            let config = node.config();
+            let keys = if config.appendonly {
+                self.ledger.held_in(node.keyspace())
+            } else {
+                let file = world.disk(host.id).read(&config.dbfilename).unwrap_or_default();
+                let snapshot = rdb::load(file, node.keyspace().databases(), 0, rdb::Options::default());
+                snapshot.map(|(keyspace, _)| self.ledger.held_in(&keyspace)).unwrap_or_default()
+            };
+            host.on_disk = OnDisk::Keys(keys);
         }
     }
 

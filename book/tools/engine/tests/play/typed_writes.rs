@@ -109,6 +109,20 @@ fn only_an_executed_deletion_keeps_a_clients_write_from_being_lost() {
 }
 
 #[test]
+fn a_clients_write_is_not_lost_while_a_stopped_node_has_it_in_its_snapshot() {
+    let acts = [
+        at_host(50, "kill", "redis-2"),
+        act(100, "write", json!({ "client": "client" })),
+        ask(200, "redis-1", "SAVE"),
+        act(300, "write", json!({ "client": "client" })),
+        at_host(1000, "kill", "redis-1"),
+    ];
+    let run = play("empty-restart", json!({}), &acts, 2000);
+    assert!(run["writes"][0]["lost"].is_null(), "{}", run["writes"]);
+    assert_eq!(run["writes"][1]["lost"], 1000);
+}
+
+#[test]
 fn lost_writes_with_a_gap_are_not_called_a_range() {
     let mut acts = Vec::from_iter((1..=3).map(|n| act(n * 100, "write", json!({ "client": "client" }))));
     acts.push(ask(500, "redis-1", "DEL order:2"));
