@@ -4,6 +4,8 @@ use std::time::{Duration, Instant};
 
 /// The minimum interval between two polls.
 const MIN_PAUSE: Duration = Duration::from_millis(5);
+/// The minimum if each poll starts a program, which costs about 10 ms of CPU time.
+const MIN_PROGRAM_PAUSE: Duration = Duration::from_millis(100);
 /// The default maximum. Each poll may start a process, which slows down the server under test.
 const MAX_PAUSE: Duration = Duration::from_millis(250);
 
@@ -33,21 +35,26 @@ impl Deadline {
 
     /// Sleeps between two polls, for a tenth of the elapsed time. Returns false after the deadline.
     pub fn pause(self) -> bool {
-        self.pause_up_to(MAX_PAUSE)
+        self.pause_within(MIN_PAUSE, MAX_PAUSE)
+    }
+
+    /// Like [`Self::pause`], between two polls that each start a program.
+    pub fn pause_between_programs(self) -> bool {
+        self.pause_within(MIN_PROGRAM_PAUSE, MAX_PAUSE)
     }
 
     /// Polls until `probe` returns a value, or the deadline passes.
     pub fn poll<T>(self, max_pause: Duration, mut probe: impl FnMut() -> Option<T>) -> Option<T> {
         loop {
             let found = probe();
-            if found.is_some() || !self.pause_up_to(max_pause) {
+            if found.is_some() || !self.pause_within(MIN_PAUSE, max_pause) {
                 return found;
             }
         }
     }
 
-    fn pause_up_to(self, max: Duration) -> bool {
-        let pause = (self.begin.elapsed() / 10).max(MIN_PAUSE).min(max);
+    fn pause_within(self, min: Duration, max: Duration) -> bool {
+        let pause = (self.begin.elapsed() / 10).max(min).min(max);
         self.left().map(|left| std::thread::sleep(pause.min(left))).is_some()
     }
 }

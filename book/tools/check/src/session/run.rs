@@ -476,7 +476,11 @@ impl Session<'_> {
             if compare::matches(expected, &output, &self.masks) {
                 return Ok(output);
             }
-            ensure!(deadline.pause(), "`{command}`: {}", compare::difference(expected, &output, &self.masks));
+            ensure!(
+                deadline.pause_between_programs(),
+                "`{command}`: {}",
+                compare::difference(expected, &output, &self.masks)
+            );
         }
     }
 

@@ -17,7 +17,7 @@ impl Session<'_> {
                 Until::CaughtUp => self.lagging_offsets(block)?,
             };
             let Some(difference) = difference else { return Ok(()) };
-            ensure!(deadline.pause(), difference);
+            ensure!(deadline.pause_between_programs(), difference);
         }
     }
 

@@ -64,7 +64,10 @@ impl Session<'_> {
                 return Ok(());
             }
             let output = output.join(" / ");
-            ensure!(deadline.pause(), "`{command}` never said `{text}`; at last it said `{output}`");
+            ensure!(
+                deadline.pause_between_programs(),
+                "`{command}` never said `{text}`; at last it said `{output}`"
+            );
         }
     }
 

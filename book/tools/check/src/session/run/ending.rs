@@ -94,7 +94,7 @@ impl Session<'_> {
             if let Some(count) = reply.strip_prefix("(integer) ") {
                 break count.parse::<u32>()?;
             }
-            ensure!(deadline.pause(), "the master {master} refuses writes: {reply}");
+            ensure!(deadline.pause_between_programs(), "the master {master} refuses writes: {reply}");
         };
 
         group.count += 1;
@@ -194,7 +194,7 @@ impl Session<'_> {
         let deadline = Deadline::after(self.limit);
         while self.info(replica, "master_port")? != master.to_string() {
             let reply = self.ask(replica, &format!("CLUSTER REPLICATE {id}"))?;
-            ensure!(deadline.pause(), "{replica} does not follow {master}: {reply}");
+            ensure!(deadline.pause_between_programs(), "{replica} does not follow {master}: {reply}");
         }
         Ok(())
     }
@@ -204,7 +204,7 @@ impl Session<'_> {
         let target: u64 = self.info(master, "master_repl_offset")?.parse()?;
         let deadline = Deadline::after(self.limit);
         while self.info(replica, "master_repl_offset")?.parse::<u64>()? < target {
-            ensure!(deadline.pause(), "{replica} does not catch up with {master}");
+            ensure!(deadline.pause_between_programs(), "{replica} does not catch up with {master}");
         }
         Ok(())
     }
@@ -212,7 +212,7 @@ impl Session<'_> {
     fn await_info(&mut self, port: u16, name: &str, value: &str) -> Result<()> {
         let deadline = Deadline::after(self.limit);
         while self.info(port, name)? != value {
-            ensure!(deadline.pause(), "{port} never showed `{name}:{value}`");
+            ensure!(deadline.pause_between_programs(), "{port} never showed `{name}:{value}`");
         }
         Ok(())
     }
