@@ -35,7 +35,9 @@ fn main() {
                 println!("{}", ask(port, &line.split_whitespace().collect::<Vec<_>>()));
             }
         }
-        ["cli", "-p", port, args @ ..] => println!("{}", ask(port, args)),
+        ["cli", "-p", port, args @ ..] | ["cli", "--raw", "-p", port, args @ ..] => {
+            println!("{}", ask(port, args))
+        }
         other => panic!("{other:?}"),
     }
 }
