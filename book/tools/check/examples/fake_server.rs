@@ -36,7 +36,7 @@ fn main() {
             }
         }
         ["cli", "-p", port, args @ ..] | ["cli", "--raw", "-p", port, args @ ..] => {
-            println!("{}", ask(port, args))
+            println!("{}", ask(port, args));
         }
         other => panic!("{other:?}"),
     }
