@@ -263,7 +263,8 @@ impl Device {
         }
     }
 
-    /// Chooses a neighbouring option of a list. The open list is a window of the browser, which takes only keys.
+    /// Chooses a neighbouring option of a list. The open list is a window of the browser, which takes only
+    /// keys.
     fn choose(self, reader: &mut Reader, list: &str, arrow: &str) {
         self.focus(reader, list);
         match self {

@@ -126,7 +126,7 @@ pub enum Action {
     Repeat,
     /// `#repeat all` or `#repeat offsets`, as a block's first line: its commands are repeated together.
     RepeatAll(Until),
-    /// `#differs text`: the next block must stop the operator, with `text` in an output that is not the page's.
+    /// `#differs text`: the next block must stop the operator, because it prints `text` unlike the page.
     Differs(String),
     /// `#ending port…`: checks that a procedure has left these nodes fit for service.
     Ending(Vec<u16>),

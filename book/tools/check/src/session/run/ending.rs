@@ -1,8 +1,8 @@
 //! `#ending`: the common end of the tests of each procedure that fences, holds or changes a priority.
 //!
 //! Such a procedure can keep every write and still do harm: it can leave the operator stuck, or leave a
-//! setting in a file that strikes weeks later. So writes must resume soon, and each node must still be able to
-//! restart and to serve as the master.
+//! setting in a file that strikes weeks later. So writes must resume soon, and each node must still be able
+//! to restart and to serve as the master.
 
 use std::time::Duration;
 
