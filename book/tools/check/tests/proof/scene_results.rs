@@ -61,7 +61,7 @@ fn a_guess_stays_final_in_other_tabs_and_after_a_reload() {
     reader.visit(&scene, 1280, address.as_str().expect("a text"));
     assert_eq!(reader.value("part('.play-verdict').textContent"), verdict);
 
-    // Whoever has seen the answer without a guess cannot guess afterwards.
+    // A reader who has already seen the answer can no longer guess.
     reader.open("ch06-distributing-data.html", 1280);
     reader.value("experiment().then(() => first().click()).then(() => until(answer))");
     reader.open("ch06-distributing-data.html", 1280);
