@@ -85,7 +85,7 @@ pub struct Options {
     pub programs: Option<Programs>,
     /// Run the sessions that have no `#on`, and those with `#slow`, on these servers. Leave out the others.
     pub on: Vec<String>,
-    /// Leave out the runs that test only Redis or Valkey, and those with client libraries.
+    /// Leave out the runs that test only Redis or Valkey, use client libraries, or take a shortcut.
     pub ours: bool,
     /// The timeout for one step of a session.
     pub limit: Duration,

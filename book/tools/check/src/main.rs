@@ -32,7 +32,7 @@ enum Task {
         /// Run the terminal sessions on this server; may be given several times
         #[arg(long, value_name = "SERVER", value_parser = book_preprocessor::session::SERVERS, conflicts_with = "bless")]
         on: Vec<String>,
-        /// Leave out the sessions that test only Redis or Valkey, and those with client libraries
+        /// Leave out the sessions that test only Redis or Valkey, use client libraries, or take a shortcut
         #[arg(long, conflicts_with = "on")]
         ours: bool,
         /// Check only this; may be given several times

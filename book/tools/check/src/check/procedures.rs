@@ -17,7 +17,7 @@ pub(super) fn check(library: &SessionLibrary) -> Vec<Problem> {
         problems.push(Problem::new(&session.file, session.blocks[0].line, what));
     };
 
-    for session in library.standalone().filter(|session| !session.name.starts_with("shortcut-")) {
+    for session in library.standalone().filter(|session| !session.is_warning()) {
         if let Some(traits) = run_without_ending(library, session) {
             report(session, format!("the run `{traits}` needs `#ending`, or a reason with `#unfinished`"));
         }

@@ -38,6 +38,11 @@ impl Session {
         })
     }
 
+    /// Whether the session shows the damage of a way that the book warns against.
+    pub(super) fn is_warning(&self) -> bool {
+        ["shortcut-", "old-advice-"].iter().any(|prefix| self.name.starts_with(prefix))
+    }
+
     /// The lists of the session's own `#vary` and `#given`.
     pub(super) fn trait_lists(&self) -> impl Iterator<Item = &[String]> {
         let lists = self.actions().flat_map(|action| match action {

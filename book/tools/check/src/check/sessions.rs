@@ -78,7 +78,7 @@ pub(super) fn run(workspace: &Workspace, options: &Options, wanted: fn(&Script) 
     findings.problems.extend(pairwise::check(&library));
     findings.problems.extend(procedures::check(&library));
     let mut runs = plan(&library, options, &mut findings.problems);
-    let is_ours = |run: &Run<'_>| run.tests_our_code() && !run.tests_libraries();
+    let is_ours = |run: &Run<'_>| run.tests_our_code() && !run.tests_libraries() && !run.session.is_warning();
     runs.retain(|run| wanted(&run.script) && (!options.ours || is_ours(run)));
     if runs.is_empty() {
         if options.ours {
