@@ -412,7 +412,7 @@ impl Page<'_> {
         let path = self.src.join("traces").join(format!("{name}.json"));
         let text = std::fs::read_to_string(&path).ok().with_context(|| {
             format!(
-                "there is no recording `{name}`: write it in book/tools/check/runs, then `cargo book record`"
+                "there is no recording `{name}`: write it in book/runs, then `cargo book record`"
             )
         })?;
         Recording::from_json(&text).with_context(|| format!("recording `{name}`"))

@@ -12,7 +12,7 @@ use book_preprocessor::symptoms::{self, Symptoms};
 use book_preprocessor::workspace::{Workspace, read_toml};
 
 /// The folder of the sessions that no page shows. Those for `PAGE.md` are in `PAGE.md` or `PAGE/*.md`.
-pub(super) const CLAIMS: &str = "book/tools/check/claims";
+pub(super) const CLAIMS: &str = "book/claims";
 
 /// Deeper nesting means that a session includes itself.
 const MAX_DEPTH: usize = 10;

@@ -1,6 +1,6 @@
 //! The runs behind the book's transcripts and figures, and the numbers behind its plots and tables.
 //!
-//! Most runs are scripts in `book/tools/check/runs`. A recording that measures something, or calls a
+//! Most runs are scripts in `book/runs`. A recording that measures something, or calls a
 //! chapter's code directly, is a function in the chapter's module. `cargo book record` writes each one to
 //! `book/src/traces/NAME.json`, for `{{#transcript}}`, `{{#figure}}`, `{{#plot}}` or `{{#table}}`.
 //! `cargo book check` records them again, and fails if a page would change.

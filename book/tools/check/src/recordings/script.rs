@@ -1,6 +1,6 @@
 //! Scripts: runs that are written as data, with a scene, steps, and a view that selects what the page shows.
 //!
-//! The scripts are in `book/tools/check/runs`, whose `README.md` describes their fields. They do not use
+//! The scripts are in `book/runs`, whose `README.md` describes their fields. They do not use
 //! the page's engine, because its network has random delays, whereas every message in a figure takes one
 //! millisecond.
 
@@ -73,7 +73,7 @@ pub(super) struct Script {
 impl Scripts {
     /// Reads the scripts of a chapter, such as `ch05`. A chapter may have none.
     pub(super) fn of(chapter: &str) -> Result<Scripts> {
-        let file = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("runs/{chapter}.toml"));
+        let file = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../../runs/{chapter}.toml"));
         if !file.exists() {
             return Ok(Scripts::default());
         }

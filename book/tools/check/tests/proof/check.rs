@@ -378,7 +378,7 @@ fn a_quoted_text_needs_a_session_on_each_server() {
         let block = |body: String| format!("```session s\n{body}\n```\n");
         let claims =
             block(format!("#on {servers}")) + &block(format!("#on redis-7 redis-8\n#log 7000 ~ {text}"));
-        book.write("book/tools/check/claims/troubleshooting.md", &claims);
+        book.write("book/claims/troubleshooting.md", &claims);
         book.write("book/src/symptoms.toml", entry);
         book.check(&[Part::Chapters, Part::Quotes])
     };

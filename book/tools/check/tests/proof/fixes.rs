@@ -12,7 +12,7 @@ fn problems(fix: &str, tests: &str, claims: &str) -> Vec<String> {
     let book = SmallBook::new("# A\n");
     book.write("book/src/SUMMARY.md", "# Summary\n\n- [A](a.md)\n- [T](troubleshooting.md)\n");
     book.write("book/src/troubleshooting.md", "# T\n");
-    book.write("book/tools/check/claims/troubleshooting/cluster.md", claims);
+    book.write("book/claims/troubleshooting/cluster.md", claims);
     let symptoms = format!(
         "[[group]]\nid = 'g'\ntitle = 'G'\n[[group.entry]]\nid = 'e'\ntitle = 'E'\n[[group.entry.cause]]\n\
          cause = 'c'\ncheck = 'c'\nsee = 'a.md'\nfix = '{fix}'\ntests = [{tests}]\n"

@@ -171,8 +171,8 @@ fn claims_are_run_on_their_servers_and_must_quote_their_page() {
     let claims = "> server has no keys\n> has two keys\n\n\
                   ```session s\n#on ha-server redis-8\n#start ha-server --port 7000\n$ ha-cli -p 7000 GET a\n1\n```\n\
                   ```session s\n#on redis-8\n$ rm x\n```\n";
-    book.write("book/tools/check/claims/a.md", claims);
-    book.write("book/tools/check/claims/b.md", "");
+    book.write("book/claims/a.md", claims);
+    book.write("book/claims/b.md", "");
     let problems = book.sessions(false, LONG);
     let expected = [
         "a.md:2: the page does not say this",
@@ -250,7 +250,7 @@ fn a_runbook_that_leaves_out_our_node_needs_a_reason() {
     ] {
         let claims: Vec<String> =
             blocks.iter().map(|steps| format!("```session s\n{steps}\n```\n")).collect();
-        book.write("book/tools/check/claims/runbooks/test.md", &claims.concat());
+        book.write("book/claims/runbooks/test.md", &claims.concat());
         let problems = book.sessions(false, LONG);
         assert_eq!(problems.len(), what.iter().len(), "{blocks:?}: {problems:?}");
         assert!(problems.iter().zip(what).all(|(problem, what)| problem.contains(what)), "{problems:?}");
@@ -284,14 +284,14 @@ fn included_steps_are_run_with_their_replacements_and_reported_in_their_own_file
     let book = SmallBook::new("# A\n\n```session step\n$ ha-cli -p 7000 GET a\n1\n```\n");
     let claims = "```session test\n#start ha-server --port 7001\n#run ha-cli -p 7001 SET a 1\n\
                   #include step 7000=7001\n```\n";
-    book.write("book/tools/check/claims/a/test.md", claims);
+    book.write("book/claims/a/test.md", claims);
     assert_eq!(book.sessions(false, LONG), Vec::<String>::new());
     for (from, to, what) in [
         ("SET a 1", "SET a 2", "book/src/a.md:4: session test: `ha-cli -p 7001 GET a`"),
         ("7000=7001\n", "7000=7001\n#include other\n", "test.md:5: a.md has no session `other`"),
         ("7000=7001\n", "7000=7001\n#on ha-server\n#include test\n", "includes itself"),
     ] {
-        book.write("book/tools/check/claims/a/test.md", &claims.replace(from, to));
+        book.write("book/claims/a/test.md", &claims.replace(from, to));
         let problems = book.sessions(false, LONG);
         assert!(problems.len() == 1 && problems[0].contains(what), "{problems:?}");
     }
