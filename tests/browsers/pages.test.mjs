@@ -8,11 +8,11 @@ import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import process from "node:process";
 import { after, before, describe, test } from "node:test";
-import { fileURLToPath, pathToFileURL } from "node:url";
+import { pathToFileURL } from "node:url";
 
 import { Browser, DRIVERS, serve } from "./webdriver.mjs";
 
-const SITE = resolve(process.env.HA_BOOK_SITE ?? fileURLToPath(new URL("../../book/book", import.meta.url)));
+const SITE = resolve(process.env.HA_BOOK_SITE ?? join(import.meta.dirname, "../../book/book"));
 const CHAPTER = "ch01-one-replica.html";
 /** WebKit allows 100 changes of the address in a row, and Firefox 1000. */
 const TOO_MANY = 1100;

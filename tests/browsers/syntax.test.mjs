@@ -3,9 +3,8 @@ import assert from "node:assert/strict";
 import { readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { fileURLToPath } from "node:url";
 
-const ROOT = fileURLToPath(new URL("../..", import.meta.url));
+const ROOT = join(import.meta.dirname, "../..");
 /** The last one has the scripts that `cargo book` adds to the pages. */
 const FOLDERS = ["book/src", "book/theme", "book/tools/cli/src"];
 

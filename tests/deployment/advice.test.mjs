@@ -4,8 +4,8 @@
 
 import assert from "node:assert/strict";
 import { availableParallelism } from "node:os";
+import { join } from "node:path";
 import { test } from "node:test";
-import { fileURLToPath } from "node:url";
 import { explain } from "../../book/src/play/deployment/advice.js";
 import { create } from "../../book/src/play/deployment/deployment.js";
 import { failuresOf } from "../../book/src/play/deployment/failures.js";
@@ -20,7 +20,7 @@ import { randomDeployment } from "../../book/tools/check/tests/deployment/random
 
 const DEPLOYMENTS = 30;
 const SEEDS = [101, 102, 103];
-const ENGINE = fileURLToPath(new URL("../../target/reader/book-engine", import.meta.url));
+const ENGINE = join(import.meta.dirname, "../../target/reader/book-engine");
 
 const engines = pool(Array.from({ length: availableParallelism() }, () => start(ENGINE)));
 

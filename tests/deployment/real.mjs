@@ -2,13 +2,13 @@
 
 /** @import { Ask } from "../../book/src/play/deployment/types.js" */
 import { execFile, spawnSync } from "node:child_process";
+import { join } from "node:path";
 import process from "node:process";
-import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 
 /** The arguments of `unshare` for a private network, and for processes that cannot outlive the first one. */
 const NAMESPACES = [...process.getuid?.() === 0 ? [] : ["--map-root-user"], "--net", "--pid", "--kill-child"];
-const TRIAL = fileURLToPath(new URL("trial.mjs", import.meta.url));
+const TRIAL = join(import.meta.dirname, "trial.mjs");
 
 /** @type {Ask} The answer also has the `log` of all servers. */
 export async function real(request) {

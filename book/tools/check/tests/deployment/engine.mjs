@@ -1,12 +1,12 @@
 // Engines for tests in Node.js.
 import { spawn } from "node:child_process";
+import { join } from "node:path";
 import { execPath } from "node:process";
 import { createInterface } from "node:readline";
-import { fileURLToPath } from "node:url";
 
 import { pool } from "../../../../src/play/deployment/runner.js";
 
-const path = relative => fileURLToPath(new URL(relative, import.meta.url));
+const path = relative => join(import.meta.dirname, relative);
 
 /** Starts a program that answers each line of JSON with another. It takes one request at a time. */
 export function start(program, args = []) {
