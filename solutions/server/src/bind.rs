@@ -37,10 +37,10 @@ pub(crate) fn open_all(config: &Config, log: &Log) -> Option<Opened> {
             }
         },
     };
-    #[cfg(unix)]
-    let at_path = unix.is_some();
-    #[cfg(not(unix))]
-    let at_path = false;
+    let at_path = cfg_select! {
+        unix => unix.is_some(),
+        _ => false,
+    };
     if clients.is_empty() && !at_path {
         warn("Configured to not listen anywhere, exiting.");
         return None;

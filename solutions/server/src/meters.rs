@@ -2,8 +2,6 @@
 
 use std::alloc::{GlobalAlloc, Layout};
 use std::cell::Cell;
-#[cfg(not(unix))]
-use std::path::Path;
 use std::sync::LazyLock;
 use std::sync::atomic::{AtomicI64, Ordering};
 use std::time::Instant;
@@ -80,14 +78,11 @@ pub(crate) fn resident_memory() -> u64 {
 }
 
 /// Whether this process may execute the file at `path`.
-#[cfg(unix)]
 pub(crate) fn may_run(path: &str) -> bool {
-    rustix::fs::access(path, rustix::fs::Access::EXEC_OK).is_ok()
-}
-
-#[cfg(not(unix))]
-pub(crate) fn may_run(path: &str) -> bool {
-    Path::new(path).is_file()
+    cfg_select! {
+        unix => rustix::fs::access(path, rustix::fs::Access::EXEC_OK).is_ok(),
+        _ => std::path::Path::new(path).is_file(),
+    }
 }
 
 /// The resident memory is read at most this often, in microseconds. Redis reads it on a timer of this period.

@@ -48,14 +48,10 @@ pub(crate) async fn run(driver: Rc<Driver>, id: u64, path: String, args: Vec<Str
 /// The number of SIGKILL.
 const KILL: i32 = 9;
 
-#[cfg(unix)]
 fn end_of(status: ExitStatus) -> ProgramEnd {
-    use std::os::unix::process::ExitStatusExt;
-
-    status.code().map_or(ProgramEnd::Signal(status.signal().unwrap_or(KILL)), ProgramEnd::Code)
-}
-
-#[cfg(not(unix))]
-fn end_of(status: ExitStatus) -> ProgramEnd {
-    status.code().map_or(ProgramEnd::Signal(KILL), ProgramEnd::Code)
+    let signal = cfg_select! {
+        unix => std::os::unix::process::ExitStatusExt::signal(&status).unwrap_or(KILL),
+        _ => KILL,
+    };
+    status.code().map_or(ProgramEnd::Signal(signal), ProgramEnd::Code)
 }

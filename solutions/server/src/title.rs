@@ -9,9 +9,10 @@ use std::ffi::OsString;
 /// Any other option may hold a password.
 pub(crate) fn set_for_server(args: &[String]) {
     let file = args.first().filter(|first| !first.starts_with('-'));
-    let port = args.windows(2).rfind(|pair| pair[0] == "--port" && pair[1].parse::<u16>().is_ok());
+    let port =
+        args.array_windows().rfind(|[option, value]| option == "--port" && value.parse::<u16>().is_ok());
     let mode = args.iter().find(|arg| *arg == "--sentinel");
-    let kept = file.into_iter().chain(port.unwrap_or_default()).chain(mode);
+    let kept = file.into_iter().chain(port.into_iter().flatten()).chain(mode);
     replace_arguments(&Vec::from_iter(kept.map(String::as_str)).join("\0"));
 }
 

@@ -3,7 +3,6 @@
 //! With `--features lab-1` the node runs the learner's layer. Its unwritten parts are
 //! `todo!("lab 1.2")`; when one is reached, the server ends with one line that names it.
 
-use std::any::Any;
 use std::panic;
 
 /// The exit code of a server that has reached an unwritten exercise.
@@ -15,19 +14,13 @@ pub fn end_process_on_panic(before_exit: impl Fn() + Send + Sync + 'static) {
     let usual = panic::take_hook();
     panic::set_hook(Box::new(move |info| {
         before_exit();
-        if let Some(line) = explain(text_of(info.payload())) {
+        if let Some(line) = info.payload_as_str().and_then(explain) {
             eprintln!("{line}");
             std::process::exit(EXIT_CODE);
         }
         usual(info);
         std::process::exit(101);
     }));
-}
-
-/// The message of a panic. It is a `&str` if it is constant, and a `String` otherwise.
-fn text_of(payload: &(dyn Any + Send)) -> &str {
-    let owned = payload.downcast_ref::<String>().map(String::as_str);
-    owned.or_else(|| payload.downcast_ref::<&str>().copied()).unwrap_or_default()
 }
 
 /// The line for the panic of an unwritten exercise; `None` for any other panic.
@@ -50,15 +43,15 @@ mod tests {
     #[test]
     #[expect(clippy::todo, reason = "it is what a starter holds")]
     fn an_unwritten_exercise_is_explained_in_one_line() {
-        for run in [|| todo!("lab 1.2"), || todo!("lab {}.2: the other replies", one())] {
+        for run in [|| todo!("lab {}.2", one()), || todo!("lab {}.2: the other replies", one())] {
             let payload = std::thread::spawn(run).join().unwrap_err();
-            let line = explain(text_of(&*payload)).unwrap();
+            let line = explain(payload.downcast_ref::<String>().unwrap()).unwrap();
             assert!(line.starts_with("exercise 1.2 is not written yet: "), "{line}");
             assert!(line.contains("`cargo test -p lab-1`") && !line.contains('\n'), "{line}");
         }
     }
 
-    /// A number that the compiler cannot fold into the message.
+    /// A number that the compiler cannot fold into the message, so the panic's payload is a `String`.
     fn one() -> u8 {
         std::hint::black_box(1)
     }

@@ -1,5 +1,7 @@
 //! Fuzzes the payloads of `RESTORE` and `FUNCTION RESTORE`.
 
+use std::assert_matches;
+
 use bytes::BytesMut;
 use core_types::{Frame, Millis, write_command};
 use keyspace::rdb::crc64;
@@ -39,7 +41,7 @@ fn check_payload(payload: &[u8]) {
             session.node.check_invariants().expect("an invariant of the node");
             session.restore_copy();
         } else {
-            assert!(matches!(restored, Frame::Error(_)), "{restored:?}");
+            assert_matches!(restored, Frame::Error(_));
         }
     });
 }

@@ -34,9 +34,9 @@ impl Exclusions {
 
     fn parse(text: &str) -> anyhow::Result<Exclusions> {
         let list: Exclusions = toml::from_str(text)?;
-        for pair in list.entries.windows(2) {
-            if pair[0].file > pair[1].file {
-                bail!("`{}` stands after `{}`: the list is sorted by file", pair[1].file, pair[0].file);
+        for [entry, next] in list.entries.array_windows() {
+            if entry.file > next.file {
+                bail!("`{}` stands after `{}`: the list is sorted by file", next.file, entry.file);
             }
         }
         let mut seen = BTreeSet::new();

@@ -168,7 +168,7 @@ impl Cluster {
             wait::for_success("a cluster in order", || {
                 let (text, succeeded) = try_manage(&program, &format!("check {}", self.address(0)));
                 let agreed = text.contains("All nodes agree") && text.contains("All 16384 slots covered");
-                (succeeded && agreed && !text.contains("[WARNING]")).then_some(()).ok_or(text)
+                (succeeded && agreed && !text.contains("[WARNING]")).ok_or(text)
             });
         }
     }

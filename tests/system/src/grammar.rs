@@ -52,7 +52,7 @@ pub fn make(pattern: &str, rng: &mut Rng) -> Vec<Vec<u8>> {
 }
 
 fn draw(word: &str, rng: &mut Rng) -> Vec<u8> {
-    if let Some(choice) = word.strip_prefix('(').and_then(|word| word.strip_suffix(')')) {
+    if let Some(choice) = word.strip_circumfix('(', ')') {
         let words: Vec<&str> = choice.split('|').collect();
         return rng.pick(&words).expect("at least one word").as_bytes().to_vec();
     }

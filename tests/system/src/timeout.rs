@@ -1,6 +1,7 @@
 //! Waits for programs and threads with a timeout, so that no test hangs.
 
 use std::io::Read;
+use std::mem::DropGuard;
 use std::path::Path;
 use std::process::{Child, Command, ExitStatus, Output, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -95,15 +96,10 @@ fn read_all(mut pipe: impl Read + Send + 'static) -> JoinHandle<Vec<u8>> {
     })
 }
 
-/// Sets a stop flag when dropped. Without it, a scope would wait forever for its threads after a test has
-/// panicked.
-#[derive(Debug)]
-pub struct StopAtEnd<'a>(pub &'a AtomicBool);
-
-impl Drop for StopAtEnd<'_> {
-    fn drop(&mut self) {
-        self.0.store(true, Ordering::Relaxed);
-    }
+/// Sets the flag `stop` when the guard is dropped. Without it, a scope would wait forever for its threads
+/// after a test has panicked.
+pub fn stop_on_drop(stop: &AtomicBool) -> DropGuard<&AtomicBool, fn(&AtomicBool)> {
+    DropGuard::new(stop, |stop| stop.store(true, Ordering::Relaxed))
 }
 
 #[cfg(test)]
@@ -124,7 +120,7 @@ mod tests {
         let stop = AtomicBool::new(false);
         let failed = std::panic::catch_unwind(|| {
             std::thread::scope(|scope| {
-                let _stop = StopAtEnd(&stop);
+                let _stop = stop_on_drop(&stop);
                 scope.spawn(|| wait::until("the word to stop", || stop.load(Ordering::Relaxed)));
                 panic!("it fails");
             })

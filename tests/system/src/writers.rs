@@ -8,7 +8,7 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
-use crate::timeout::StopAtEnd;
+use crate::timeout::stop_on_drop;
 use crate::wait;
 
 /// The pause between two writes of one client, which leaves CPU time for the servers.
@@ -102,7 +102,7 @@ impl Writers {
                 let writers = &writers;
                 scope.spawn(move || writers.write(index, client));
             }
-            let _stop = StopAtEnd(&writers.stop);
+            let _stop = stop_on_drop(&writers.stop);
             writers.wait_for_more();
             act(&writers);
             writers.wait_for_more();
@@ -145,7 +145,7 @@ impl Writers {
             let enough = self.count(index) + 20;
             wait::for_success("more writes", || {
                 let account = account.lock().expect("no client panics");
-                (account.done.len() >= enough).then_some(()).ok_or_else(|| format!("{:?}", account.errors))
+                (account.done.len() >= enough).ok_or_else(|| format!("{:?}", account.errors))
             });
         }
     }

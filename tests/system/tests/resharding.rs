@@ -12,7 +12,7 @@ use redis::cluster::{ClusterClient, ClusterConnection};
 use solution_6::key_slot;
 use system::cluster::{manage, try_manage};
 use system::reply::{bulk, ok};
-use system::timeout::StopAtEnd;
+use system::timeout::stop_on_drop;
 use system::wait::TIMEOUT;
 use system::{Cluster, Kind, Server, ha_cli, redis_tool_or_skip, setting, with_redis};
 
@@ -82,7 +82,9 @@ fn slots_move_away_and_back(kinds: [Kind; 3]) {
     let stop = AtomicBool::new(false);
     let counts: [AtomicU64; WRITERS] = Default::default();
     std::thread::scope(|scope| {
-        let (cluster, stop, stop_at_end) = (&cluster, &stop, StopAtEnd(&stop));
+        let cluster = &cluster;
+        let stop = &stop;
+        let stop_guard = stop_on_drop(stop);
         let shares = keys.chunks(keys.len().div_ceil(WRITERS)).zip(&counts).zip(1..);
         let writers: Vec<_> = shares
             .map(|((share, count), seed)| scope.spawn(move || write(cluster, share, seed, count, stop)))
@@ -96,7 +98,7 @@ fn slots_move_away_and_back(kinds: [Kind; 3]) {
                 break;
             }
         }
-        drop(stop_at_end);
+        drop(stop_guard);
         for writer in writers {
             expected.extend(writer.join().expect("no error reaches a client"));
         }

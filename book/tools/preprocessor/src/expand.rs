@@ -411,9 +411,7 @@ impl Page<'_> {
     fn recording(&self, name: &str) -> Result<Recording> {
         let path = self.src.join("traces").join(format!("{name}.json"));
         let text = std::fs::read_to_string(&path).ok().with_context(|| {
-            format!(
-                "there is no recording `{name}`: write it in book/runs, then `cargo book record`"
-            )
+            format!("there is no recording `{name}`: write it in book/runs, then `cargo book record`")
         })?;
         Recording::from_json(&text).with_context(|| format!("recording `{name}`"))
     }

@@ -30,7 +30,7 @@ pub fn escape(text: &str) -> String {
 /// Splits the argument of `directive`: `NAME "caption"`.
 pub fn name_and_caption<'a>(directive: &str, argument: &'a str) -> Result<(&'a str, &'a str)> {
     let (name, caption) = argument.split_once(char::is_whitespace).unwrap_or((argument, ""));
-    let caption = caption.trim().strip_prefix('"').and_then(|caption| caption.strip_suffix('"'));
+    let caption = caption.trim().strip_circumfix('"', '"');
     match caption {
         Some(caption) if !name.is_empty() && !caption.trim().is_empty() => Ok((name, caption.trim())),
         _ => {

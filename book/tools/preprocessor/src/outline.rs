@@ -154,7 +154,7 @@ impl Page {
     }
 
     fn read_code(&mut self, content: &str, session: bool, folder: &Path) {
-        let include = content.strip_prefix("{{#include").and_then(|rest| rest.strip_suffix("}}"));
+        let include = content.strip_circumfix("{{#include", "}}");
         let lines = match include.map(|argument| include::read(folder, argument)) {
             // A failed include is reported when the page is expanded.
             Some(included) => included.map_or(0, |text| text.lines().filter(|line| !line.is_empty()).count()),

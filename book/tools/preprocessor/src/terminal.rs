@@ -85,6 +85,8 @@ fn fold(setup: &[Setup], language: &dyn Language) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use lessons::sessions::{blocks, markdown};
 
     use super::*;
@@ -136,13 +138,13 @@ $ ha-cli -p 7000 GET \"a<b\"
     fn prompt_lines_are_input_for_the_interactive_client() {
         let text = "```session s\n$ ha-cli\n127.0.0.1:7000[1](TX)> GET a\n\"1\"\n$ ha-cli PING\nPONG\n```\n";
         let block = &blocks(text)[0];
-        assert!(matches!(&block.steps[0].action, Action::Shown { stays: true, .. }));
+        assert_matches!(&block.steps[0].action, Action::Shown { stays: true, .. });
         let Action::Typed { command, expected, at, .. } = &block.steps[1].action else { panic!("typed") };
         assert_eq!(
             (command.as_str(), &expected[..], &at[..]),
             ("GET a", &["\"1\"".to_string()][..], &[4][..])
         );
-        assert!(matches!(&block.steps[2].action, Action::Shown { stays: false, .. }));
+        assert_matches!(&block.steps[2].action, Action::Shown { stays: false, .. });
         let typed =
             "<span class=\"prompt\">127.0.0.1:7000[1](TX)&gt; </span>GET a</span>\n&quot;1&quot;</pre>";
         assert!(to_html(block, "a.md", "s", &English).contains(typed));

@@ -150,7 +150,7 @@ fn message(events: &[(usize, Event<'_>)]) -> Option<String> {
 
 /// The passage of a top-level `text` block, if it is a drawing that contains words.
 fn drawing(page: &str, range: Range<usize>) -> Option<Passage> {
-    let text = page[range.clone()].strip_prefix("```text\n")?.strip_suffix("\n```")?;
+    let text = page[range.clone()].strip_circumfix("```text\n", "\n```")?;
     (DRAWN.is_match(text) && has_words(text)).then(|| Passage {
         range,
         english: Some(text.into()),

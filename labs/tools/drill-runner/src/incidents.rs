@@ -108,7 +108,7 @@ impl Driver<'_> {
         self.log_nodes("Final state:");
         self.client.iter_mut().for_each(Client::finish);
         let has_read_back = |driver: &Self| driver.record.read_back.is_some();
-        self.wait(|driver| has_read_back(driver).then_some(()).ok_or(Problem::Unfinished("Reading back")))
+        self.wait(|driver| has_read_back(driver).ok_or(Problem::Unfinished("Reading back")))
     }
 
     fn diagnose(&self, result: Result<(), Problem>) -> Result<(), Problem> {
@@ -156,7 +156,7 @@ impl Driver<'_> {
                 let leads = |info: String| info::field(&info, "role") == Some("master");
                 self.wait(|_| {
                     let is_done = local::ask(replica.port, "INFO replication").is_ok_and(leads);
-                    is_done.then_some(()).ok_or(Problem::Unfinished("The manual failover"))
+                    is_done.ok_or(Problem::Unfinished("The manual failover"))
                 })
             }
             Fault::MoveAndCrash => {

@@ -63,7 +63,7 @@ pub fn fail_eval() {
 pub fn exit_on_failed_output(is_score: bool) {
     let default_hook = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |info| {
-        let message = info.payload().downcast_ref::<String>();
+        let message = info.payload_as_str();
         let Some(why) = message.and_then(|message| message.strip_prefix("failed printing to stdout: "))
         else {
             return default_hook(info);

@@ -5,18 +5,18 @@ use nix::sys::resource::{UsageWho, getrusage};
 
 /// The system and user time of this process in microseconds. On Windows, both are 0.
 pub fn cpu_time() -> (u64, u64) {
-    #[cfg(unix)]
-    return usage(UsageWho::RUSAGE_SELF);
-    #[cfg(not(unix))]
-    (0, 0)
+    cfg_select! {
+        unix => usage(UsageWho::RUSAGE_SELF),
+        _ => (0, 0),
+    }
 }
 
 /// The same for the calling thread. Outside of Linux, both are 0.
 pub fn cpu_time_of_thread() -> (u64, u64) {
-    #[cfg(target_os = "linux")]
-    return usage(UsageWho::RUSAGE_THREAD);
-    #[cfg(not(target_os = "linux"))]
-    (0, 0)
+    cfg_select! {
+        target_os = "linux" => usage(UsageWho::RUSAGE_THREAD),
+        _ => (0, 0),
+    }
 }
 
 #[cfg(unix)]

@@ -33,7 +33,7 @@ fn compile_error(error: &str, end: &str) -> TokenStream {
 
 fn decoded(input: TokenStream) -> Result<TokenStream, Box<dyn Error>> {
     let text = input.to_string();
-    let digits = text.trim().strip_prefix('"').and_then(|text| text.strip_suffix('"'));
+    let digits = text.trim().strip_circumfix('"', '"');
     let body = encoding::decode(digits.ok_or("seal::open! takes one string")?)?;
     body.parse().map_err(|error| format!("the sealed body is not valid Rust: {error}").into())
 }

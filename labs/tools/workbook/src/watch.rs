@@ -164,26 +164,21 @@ fn read_keys(sender: Sender<Event>) -> impl Sized {
 #[cfg(unix)]
 mod single_keys {
     use std::io::stdin;
+    use std::mem::DropGuard;
 
     use rustix::termios::{LocalModes, OptionalActions, SpecialCodeIndex, Termios, tcgetattr, tcsetattr};
 
-    /// Restores the terminal's settings when it is dropped.
-    pub(super) struct Guard(Termios);
-
-    /// Turns off line editing and echo. Unlike raw mode, this still lets Ctrl-C reach cargo and its children.
-    pub(super) fn enable() -> Option<Guard> {
+    /// Turns off line editing and echo until the guard is dropped. Unlike raw mode, this still lets Ctrl-C
+    /// reach cargo and its children.
+    pub(super) fn enable() -> Option<DropGuard<Termios, impl FnOnce(Termios)>> {
         let original = tcgetattr(stdin()).ok()?;
         let mut settings = original.clone();
         settings.local_modes -= LocalModes::ICANON | LocalModes::ECHO;
         settings.special_codes[SpecialCodeIndex::VMIN] = 1;
         tcsetattr(stdin(), OptionalActions::Now, &settings).ok()?;
-        Some(Guard(original))
-    }
-
-    impl Drop for Guard {
-        fn drop(&mut self) {
-            let _ = tcsetattr(stdin(), OptionalActions::Now, &self.0);
-        }
+        Some(DropGuard::new(original, |original| {
+            let _ = tcsetattr(stdin(), OptionalActions::Now, &original);
+        }))
     }
 }
 

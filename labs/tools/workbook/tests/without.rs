@@ -2,6 +2,7 @@
 //! nodes, so they run only when asked: `cargo test -p workbook --test without -- --ignored NAME`.
 #![cfg(unix)]
 
+use std::assert_matches;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{env, fs, thread};
@@ -224,7 +225,7 @@ fn a_drill_shows_the_evenings_split_brain_on_one_screen() {
     let height = rows(&output).skip_while(|line| !line.contains("Testing your code's promises")).count();
     assert!((1..40).contains(&height), "{height} rows");
     let with_all = Vec::from_iter(output.lines().filter(|line| line.contains("--all")));
-    assert!(matches!(with_all[..], [line] if line.contains("cluster log --all")), "{with_all:?}");
+    assert_matches!(with_all[..], [line] if line.contains("cluster log --all"));
 }
 
 #[test]

@@ -1,6 +1,8 @@
 //! A [`Link`] against masters that misbehave. The log lines were compared with those of redis-server
 //! 7.0.15, which was sent the same bytes by a scripted master.
 
+use std::assert_matches;
+
 use bytes::Bytes;
 use core_types::{Endpoint, LogLevel, Machine, Millis};
 use solution_1::link::clean_reply;
@@ -118,7 +120,7 @@ fn wrong_password_is_logged_and_retried() {
     assert!(run.gave_up());
     run.now += Millis(999);
     run.feed(LinkInput::Tick);
-    assert!(matches!(run.link.state(), LinkState::Waiting(_)), "not before a second has passed");
+    assert_matches!(run.link.state(), LinkState::Waiting(_), "not before a second has passed");
     run.now += Millis(1);
     run.feed(LinkInput::Tick);
     assert_eq!(run.link.state(), LinkState::Connecting);

@@ -45,7 +45,7 @@ fn cut<'a>(bytes: &'a [u8], cuts: &[usize]) -> Vec<&'a [u8]> {
     let mut at: Vec<usize> = cuts.iter().map(|cut| cut % (bytes.len() + 1)).collect();
     at.extend([0, bytes.len()]);
     at.sort_unstable();
-    at.windows(2).map(|pair| &bytes[pair[0]..pair[1]]).collect()
+    at.array_windows().map(|&[start, end]| &bytes[start..end]).collect()
 }
 
 /// Feeds `chunks` to a transfer. Returns the payload, the framing, the outcome and the unread bytes.

@@ -1,5 +1,6 @@
 //! Ctrl-C. As in `redis-cli`, all other signals keep their default action.
 
+use std::mem::DropGuard;
 use std::net::Shutdown;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -61,10 +62,10 @@ impl Interrupt {
     }
 
     /// Until the guard is dropped, Ctrl-C closes this connection.
-    pub(super) fn guard(&self, client: &Client) -> Guard {
+    pub(super) fn guard(&self, client: &Client) -> DropGuard<Interrupt, fn(Interrupt)> {
         self.pressed.store(false, Ordering::SeqCst);
         self.set(client.stream().try_clone().ok());
-        Guard(self.clone())
+        DropGuard::new(self.clone(), |interrupt| interrupt.set(None))
     }
 
     /// Returns whether Ctrl-C was pressed, and clears the flag.
@@ -74,13 +75,5 @@ impl Interrupt {
 
     fn set(&self, stream: Option<Socket>) {
         *self.waits_on.lock().unwrap_or_else(PoisonError::into_inner) = stream;
-    }
-}
-
-pub(super) struct Guard(Interrupt);
-
-impl Drop for Guard {
-    fn drop(&mut self) {
-        self.0.set(None);
     }
 }

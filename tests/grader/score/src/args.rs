@@ -153,6 +153,8 @@ pub(crate) fn select(arguments: &Arguments, exercises: &[Names]) -> Vec<usize> {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
 
     fn parse(line: &str) -> Result<Arguments, Error> {
@@ -163,10 +165,10 @@ mod tests {
     fn options_are_accepted_at_any_position_and_checked() {
         assert_eq!(parse("1.2 --seed 7").unwrap().seed, Some(7));
         assert_eq!(parse("--seed=0 -Z unstable-options --list").unwrap().seed, Some(0));
-        assert!(matches!(parse("--seed"), Err(Error::Seed(None))));
-        assert!(matches!(parse("--seed x"), Err(Error::Seed(Some(text))) if text == "x"));
+        assert_matches!(parse("--seed").err(), Some(Error::Seed(None)));
+        assert_matches!(parse("--seed x").err(), Some(Error::Seed(Some(text))) if text == "x");
         for line in ["--sead 7", "--color red", "--skip", "--test-threads many"] {
-            assert!(matches!(parse(line), Err(Error::Usage(_))), "{line}");
+            assert_matches!(parse(line).err(), Some(Error::Usage(_)), "{line}");
         }
     }
 

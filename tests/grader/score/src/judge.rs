@@ -272,6 +272,8 @@ pub(crate) fn unwritten(message: &str) -> Option<&str> {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
 
     #[test]
@@ -310,7 +312,7 @@ mod tests {
             compare_runs(&plan, None, &yours, end, Some(&expected), agree)
         };
         assert_eq!(outcome(yours, false), None);
-        assert!(matches!(outcome(yours, true), Some(Outcome::Failed(_))));
+        assert_matches!(outcome(yours, true), Some(Outcome::Failed(_)));
         let Some(Outcome::Failed(verdict)) = outcome(late, false) else { panic!("it is late") };
         assert_eq!(verdict.details, ["it was done late"]);
         let last = verdict.timeline.last().map(|(_, line)| line.as_str());

@@ -1,5 +1,6 @@
 //! A score goes on for as long as it makes progress. With `SCORE_FAKE`, this program is also the fake lab.
 
+use std::assert_matches;
 use std::io::{self, BufRead, BufReader, ErrorKind, Read};
 use std::net::{TcpListener, TcpStream};
 use std::path::Path;
@@ -133,7 +134,7 @@ fn ends_after(action: fn(&mut Child) -> io::Result<()>) -> Result<(), Failed> {
     let end = connection.read_to_end(&mut Vec::new()).map_err(|error| error.kind());
     score.kill()?;
     score.wait()?;
-    assert!(matches!(end, Ok(0) | Err(ErrorKind::ConnectionReset)), "the child is still running: {end:?}");
+    assert_matches!(end, Ok(0) | Err(ErrorKind::ConnectionReset), "the child is still running");
     Ok(())
 }
 

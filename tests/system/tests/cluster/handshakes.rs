@@ -189,7 +189,7 @@ fn a_slot_assigned_to_two_nodes_ends_up_with_one_owner() {
             for server in &servers {
                 wait::for_success(&format!("{case} in the eyes of {:?}", server.kind()), || {
                     let found = outcome(server, &ids);
-                    (found == *wanted).then_some(()).ok_or(found)
+                    (found == *wanted).ok_or(found)
                 });
             }
             for (server, value) in servers.iter_mut().zip(values) {

@@ -1,6 +1,8 @@
 //! Pub/Sub in a mixed cluster. A channel reaches every node, and a shard channel only the nodes that serve
 //! its slot. Shard subscribers are unsubscribed when the slot moves.
 
+use std::assert_matches;
+
 use core_types::Frame;
 use system::cluster::wait_for_bus_links;
 use system::compare::alike;
@@ -21,7 +23,7 @@ fn message(kind: &str, channel: &str, text: &str) -> Frame {
 fn subscriber(server: &Server, command: &str, channel: &str) -> Client {
     let mut client = server.client();
     let answer = client.call(&[command, channel]);
-    assert!(matches!(answer, Frame::Array(_)), "{answer:?}");
+    assert_matches!(answer, Frame::Array(_));
     client
 }
 
@@ -54,7 +56,7 @@ fn messages_through(masters: [Kind; 3], replicas: [Kind; 3]) {
         ];
         for elsewhere in (0..6).filter(|index| ![master, replica].contains(index)) {
             let refused = servers[elsewhere].run(&format!("SPUBLISH {channel} lost"));
-            assert!(matches!(&refused, Frame::Error(text) if text.starts_with("MOVED ")), "{refused:?}");
+            assert_matches!(&refused, Frame::Error(text) if text.starts_with("MOVED "));
         }
         for at in [master, replica] {
             assert_eq!(servers[at].run(&format!("SPUBLISH {channel} hello")), Frame::Integer(1));

@@ -1,6 +1,8 @@
 //! `maxmemory`: which keys are evicted, and what clients and replicas see. Each policy is tested on both
 //! kinds of server.
 
+use std::assert_matches;
+
 use core_types::Frame;
 use system::reply::{error, ok};
 use system::topology::settle;
@@ -84,7 +86,7 @@ fn noeviction_refuses_writes_but_allows_reads_and_deletes() {
         for command in ["SET k v", "LPUSH l x", "INCR n", "HSET h f v", "SETRANGE k:0 1 x", "COPY k:0 k"] {
             assert_eq!(client.run(command), refused, "{kind:?}: {command}");
         }
-        assert!(matches!(client.run("GET k:0"), Frame::Bulk(_)), "{kind:?}: reading passes");
+        assert_matches!(client.run("GET k:0"), Frame::Bulk(_), "{kind:?}: reading passes");
         assert_eq!(client.run("EXPIRE k:0 1000"), Frame::Integer(1), "{kind:?}");
         assert_eq!(client.run("DEL k:0"), Frame::Integer(1), "{kind:?}");
         // In a transaction, a command that needs memory is refused when it is queued.

@@ -1,6 +1,8 @@
 //! Client limits: their number, output buffers, query buffers and idle time. Each is tested on both kinds of
 //! server.
 
+use std::assert_matches;
+
 use core_types::Frame;
 use system::reply::ok;
 use system::{Client, Server, both, wait};
@@ -137,7 +139,7 @@ fn a_subscriber_over_the_hard_limit_is_closed_while_others_stay_connected() {
         assert!(quiet.next_reply().is_ok(), "{kind:?}");
         // The limit applies only to subscribers. A normal client may get a reply of that size.
         store(&server, "big", 2 * MIB);
-        assert!(matches!(server.run("GET big"), Frame::Bulk(_)), "{kind:?}");
+        assert_matches!(server.run("GET big"), Frame::Bulk(_), "{kind:?}");
     }
 }
 
@@ -223,7 +225,7 @@ fn the_idle_timeout_exempts_blocked_clients_subscribers_and_monitors() {
         let mut busy = server.client();
         busy.ok("CONFIG SET timeout 0");
         assert_eq!(busy.run("RPUSH queue x"), Frame::Integer(1), "{kind:?}");
-        assert!(matches!(waits.next_reply(), Ok(Frame::Array(_))), "{kind:?}: it still waited");
+        assert_matches!(waits.next_reply(), Ok(Frame::Array(_)), "{kind:?}: it still waited");
         assert_eq!(busy.run("PUBLISH news x"), Frame::Integer(1), "{kind:?}: it still listened");
         assert!(monitor.next_reply().is_ok(), "{kind:?}: it still monitored");
     }

@@ -5,6 +5,7 @@
 //! nothing, and `SENTINEL FAILOVER` then updates the sentinels. In between, the old master replies `READONLY`
 //! to writes.
 
+use std::assert_matches;
 use std::sync::{Arc, Mutex};
 
 use core_types::Frame;
@@ -60,7 +61,7 @@ impl Setup {
         for sentinel in &self.sentinels {
             sentinel.wait_until_it_knows(self.sentinels.len() - 1, replicas);
             let quorum = sentinel.run(&format!("SENTINEL CKQUORUM {WATCHED}"));
-            assert!(matches!(&quorum, Frame::Simple(text) if text.starts_with("OK")), "{quorum:?}");
+            assert_matches!(&quorum, Frame::Simple(text) if text.starts_with("OK"));
         }
     }
 

@@ -1,5 +1,7 @@
 //! Values of unsupported types in a newer master's data.
 
+use std::assert_matches;
+
 use system::topology::each_newer;
 use system::{Kind, Server, wait};
 
@@ -82,7 +84,7 @@ fn the_error_for_migrating_a_newer_type_names_the_key_and_the_type() {
             }
             let reply = source.run(&format!("MIGRATE 127.0.0.1 {} odd 0 60000", target.port()));
             let named = named.replace(" in database 3", "");
-            assert!(matches!(&reply, core_types::Frame::Error(text) if text.contains(&named)), "{reply:?}");
+            assert_matches!(&reply, core_types::Frame::Error(text) if text.contains(&named));
             assert_eq!((source.size(), target.size()), (1, 0));
         }
     });

@@ -101,8 +101,7 @@ fn action(rng: &mut Rng, roles: &Roles) -> Action {
             let mut commands = writes(rng, roles.shape);
             // A replica deletes an expired key only at its next tick, which would race with the next action.
             for command in &mut commands {
-                if let Some(key) = command.strip_prefix("EXPIREAT ").and_then(|rest| rest.strip_suffix(" 1"))
-                {
+                if let Some(key) = command.strip_circumfix("EXPIREAT ", " 1") {
                     *command = format!("DEL {key}");
                 }
             }

@@ -2,6 +2,7 @@
 //! both kinds of server.
 #![cfg(target_os = "linux")]
 
+use std::assert_matches;
 use std::path::{Path, PathBuf};
 
 use core_types::{Frame, Rng};
@@ -112,7 +113,7 @@ fn an_automatic_aof_rewrite_waits_for_the_minimum_size() {
         client.ok("CONFIG SET auto-aof-rewrite-percentage 0");
         server.restart();
         let found = server.run("GET k");
-        assert!(matches!(found, Frame::Bulk(_)), "{kind:?}: {found:?}");
+        assert_matches!(found, Frame::Bulk(_), "{kind:?}");
     }
 }
 
@@ -312,8 +313,8 @@ fn a_full_disk_blocks_writes_but_loses_no_data() {
         };
         assert!(refused.starts_with("MISCONF Errors writing to the AOF file: "), "{kind:?}: {refused}");
         assert_eq!(client.info("aof_last_write_status"), "err", "{kind:?}");
-        assert!(matches!(client.run("GET k:0"), Frame::Bulk(_)), "{kind:?}: reading goes on");
-        assert!(matches!(client.run("DEL k:0"), Frame::Error(_)), "{kind:?}: any write is refused");
+        assert_matches!(client.run("GET k:0"), Frame::Bulk(_), "{kind:?}: reading goes on");
+        assert_matches!(client.run("DEL k:0"), Frame::Error(_), "{kind:?}: any write is refused");
         server.limit_files(None);
         wait::until("writes are taken again", || client.run("SET again 1") == ok());
         assert_eq!(client.info("aof_last_write_status"), "ok", "{kind:?}");

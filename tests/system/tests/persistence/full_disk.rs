@@ -2,6 +2,7 @@
 //! succeeds once there is space. (`aof.rs` covers the append-only file.)
 #![cfg(target_os = "linux")]
 
+use std::assert_matches;
 use std::collections::BTreeMap;
 use std::path::Path;
 
@@ -47,7 +48,7 @@ fn files_are_replaced_atomically_on_a_full_disk() {
         server.restart();
         let mut client = server.client();
         assert_eq!(client.run("GET key"), Frame::Bulk("3".repeat(10).into()), "{kind:?}");
-        assert!(matches!(client.run("ACL GETUSER bob3"), Frame::Array(_)), "{kind:?}");
+        assert_matches!(client.run("ACL GETUSER bob3"), Frame::Array(_), "{kind:?}");
         let timeout = ["timeout", "1003"].map(|word| Frame::Bulk(word.into()));
         assert_eq!(client.run("CONFIG GET timeout"), Frame::Array(timeout.into()), "{kind:?}");
         refusals.into()

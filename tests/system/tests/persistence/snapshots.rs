@@ -1,11 +1,12 @@
 //! RDB files: when they are saved, their consistency under load, and the replies during loading. Each case is
 //! tested on both kinds of server.
 
+use std::assert_matches;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use core_types::Frame;
 use system::reply::error;
-use system::timeout::StopAtEnd;
+use system::timeout::stop_on_drop;
 use system::{Client, Server, ask, both, wait};
 
 #[test]
@@ -71,7 +72,7 @@ fn a_snapshot_taken_during_writes_is_consistent() {
         server.run("DEBUG POPULATE 30000 filler 100");
         let stop = AtomicBool::new(false);
         std::thread::scope(|scope| {
-            let _stop = StopAtEnd(&stop);
+            let _stop = stop_on_drop(&stop);
             for writer in 0..3 {
                 let (port, stop) = (server.port(), &stop);
                 scope.spawn(move || write_pairs(port, writer, stop));
@@ -97,7 +98,7 @@ fn a_snapshot_taken_during_writes_is_consistent() {
                     (0..PAIRS).map(|number| format!("MGET a:{writer}:{number} b:{writer}:{number}"));
                 for (number, reply) in client.run_all(commands).into_iter().enumerate() {
                     let Frame::Array(pair) = reply else { panic!("two values") };
-                    assert!(matches!(pair[0], Frame::Bulk(_)));
+                    assert_matches!(pair[0], Frame::Bulk(_));
                     assert_eq!(pair[0], pair[1], "{kind:?}: the two halves of transaction {number}");
                 }
             }
@@ -146,7 +147,7 @@ fn debug_reload_uses_the_rdb_file() {
         assert_eq!(reply, error("ERR Error trying to load the RDB dump"), "{kind:?}");
         std::fs::create_dir(server.dir().join("dump.rdb")).expect("a folder in its way");
         std::fs::write(server.dir().join("dump.rdb/occupied"), "").expect("a file in it");
-        assert!(matches!(client.run("DEBUG RELOAD"), Frame::Error(_)), "{kind:?}");
+        assert_matches!(client.run("DEBUG RELOAD"), Frame::Error(_), "{kind:?}");
         assert_eq!(client.run("PING"), Frame::Simple("PONG".into()), "{kind:?}");
     }
 }

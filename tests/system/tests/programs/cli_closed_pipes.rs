@@ -1,5 +1,6 @@
 //! `ha-cli` when the reader of its output has exited, as in `ha-cli … | head -1`.
 
+use std::assert_matches;
 use std::io::{self, Write};
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -99,7 +100,7 @@ fn an_endless_mode_ends_with_its_pipe() {
         ("--latency-history -i 0.01", ""),
     ] {
         let status = timeout::status_of(&mut start(&ha_cli(), server.port(), args, input, closed_pipe()).0);
-        assert!(matches!(status.code(), Some(0 | 1)), "{args} < {input:?}: {status}");
+        assert_matches!(status.code(), Some(0 | 1), "{args} < {input:?}: {status}");
         assert_eq!(server.size(), 0, "{args} < {input:?}");
     }
 }

@@ -298,7 +298,7 @@ fn cluster_fix_repairs_a_reshard_interrupted_by_a_node_crash() {
             // `nodes.conf`, some slots are now uncovered, and `fix` prompts for them.
             wait::for_success("a fix", || {
                 let (text, succeeded) = feed(&["--cluster", "fix", &nodes.address(2)], "yes\nyes\nyes\n");
-                succeeded.then_some(()).ok_or(text)
+                succeeded.ok_or(text)
             });
             wait_until_healthy(&nodes);
             holds_all(&nodes, 1000);

@@ -1,5 +1,6 @@
 //! Startup and shutdown, as operators and other programs rely on them.
 
+use std::assert_matches;
 use std::net::TcpListener;
 
 use std::process::{Child, Command};
@@ -75,7 +76,7 @@ fn by_default_closing_stdin_does_not_stop_the_server() {
     drop(child.stdin.take());
     wait::for_answer(port);
     wait::for_answer(port);
-    assert!(matches!(child.try_wait(), Ok(None)));
+    assert_matches!(child.try_wait(), Ok(None));
     child.kill().expect("it can be killed");
     timeout::status_of(&mut child);
 }

@@ -1,5 +1,6 @@
 //! `ha-proxy` in front of real processes, and compared with Twemproxy.
 
+use std::assert_matches;
 use std::collections::BTreeMap;
 use std::io::Write;
 use std::net::{Shutdown, TcpStream};
@@ -70,7 +71,7 @@ fn a_killed_server_is_ejected_until_it_restarts() {
     servers[0].kill();
     // The first request fails and ejects the server. The key then maps to the other one.
     let reply = client.run(&format!("GET {key}"));
-    assert!(matches!(&reply, Frame::Error(text) if text.contains("failed")), "{reply:?}");
+    assert_matches!(&reply, Frame::Error(text) if text.contains("failed"));
     wait::until("a write to the other server", || client.run(&format!("SET {key} 2")) == ok());
     assert!(proxy.log().contains("is ejected for 300 ms"), "{}", proxy.log());
     servers[0].restart();
@@ -115,7 +116,7 @@ fn redis_auth_guards_a_pool_whose_server_has_no_password() {
     for kind in both_kinds() {
         let proxy = Proxy::start(kind, &[("redis_auth", "secret")], &ports(&servers));
         let mut client = proxy.client();
-        assert!(matches!(client.run("SET key 1"), Frame::Error(_)), "{kind:?}");
+        assert_matches!(client.run("SET key 1"), Frame::Error(_), "{kind:?}");
         client.ok("AUTH secret");
         client.ok("SET key 1");
     }

@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use load::{Load, Refused};
-use system::timeout::StopAtEnd;
+use system::timeout::stop_on_drop;
 use system::topology::each_pair;
 use system::{Kind, Server, data, setting, wait};
 
@@ -39,7 +39,7 @@ fn equal_after_load(master: Kind, replica: Kind) {
     let master = Server::start(master, &[]);
     let (done, stop) = (AtomicU64::new(0), AtomicBool::new(false));
     let (replica, refused) = std::thread::scope(|scope| {
-        let _stop = StopAtEnd(&stop);
+        let _stop = stop_on_drop(&stop);
         let writers = [2 * seed, 2 * seed + 1].map(|seed| {
             let (master, done, stop) = (&master, &done, &stop);
             scope.spawn(move || write(master, Load::new(seed), done, stop))

@@ -1,5 +1,7 @@
 //! Function libraries pass through our node, which cannot run them, back to a server that can.
 
+use std::assert_matches;
+
 use core_types::Frame;
 use system::topology::{each_newer, follow};
 use system::{Client, Kind, Server, redis_tool_or_skip, timeout, with_redis};
@@ -116,7 +118,7 @@ fn a_client_can_restore_libraries_but_not_merge_them() {
             assert_eq!(restore(&ours, payload, policy), restore(&redis, payload, policy));
             assert_eq!(libraries(&ours), libraries(&redis));
         }
-        assert!(matches!(restore(&ours, &shop, "APPEND"), Frame::Error(text) if text.contains("merged")));
+        assert_matches!(restore(&ours, &shop, "APPEND"), Frame::Error(text) if text.contains("merged"));
         redis.ok("FUNCTION FLUSH");
         restore(&redis, &ours.run("FUNCTION DUMP"), "APPEND");
         assert_eq!(redis.run("FCALL cart 0"), Frame::Integer(1));

@@ -1,6 +1,8 @@
 //! Test partitions (see the module `partition` of the crate `node`) between a master and its replica. The
 //! sentinel and cluster tests have their own modules.
 
+use std::assert_matches;
+
 use core_types::Frame;
 use system::reply::{bulk, ok};
 use system::{Kind, Server, both, wait};
@@ -37,7 +39,7 @@ fn a_partition_is_set_listed_and_healed() {
     for wrong in
         ["PARTITION", "PARTITION CUT", "PARTITION CUT x", "PARTITION HEAL 1", "PARTITION CUT 1 name:"]
     {
-        assert!(matches!(node.run(wrong), Frame::Error(_)), "{wrong}");
+        assert_matches!(node.run(wrong), Frame::Error(_), "{wrong}");
     }
     assert_eq!(node.run("PARTITION LIST"), bulks(&["7001", "127.0.0.1:7002", "name:sentinel-"]));
     node.ok("partition heal");

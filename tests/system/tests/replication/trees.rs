@@ -12,6 +12,7 @@
 //! The same steps run concurrently on five Redis servers. After each step the counts of full and partial
 //! syncs must match, and without load all data and offsets must be equal.
 
+use std::assert_matches;
 use std::collections::BTreeMap;
 
 use system::load::{Load, grow};
@@ -129,7 +130,7 @@ fn run_faults(kinds: &[Kind; 5]) -> History {
     tree.note("the old top was cut off for too long");
 
     let keys = tree.servers["right"].run("DBSIZE");
-    assert!(matches!(keys, core_types::Frame::Integer(10..)), "there are data to compare: {keys:?}");
+    assert_matches!(keys, core_types::Frame::Integer(10..), "there are data to compare");
     tree.history
 }
 
@@ -162,9 +163,9 @@ fn chained_replicas_forward_the_stream_unchanged() {
     }
     together([[Ours, Redis, Ours, Redis], [Redis, Ours, Redis, Ours]], |kinds| {
         let chain: Vec<Server> = kinds.iter().map(|kind| Server::start(*kind, &QUIET)).collect();
-        for pair in chain.windows(2) {
-            follow(&pair[1], pair[0].port());
-            pair[1].wait_for_link();
+        for [master, replica] in chain.array_windows() {
+            follow(replica, master.port());
+            replica.wait_for_link();
         }
         let load = Load::start(&chain[0], 3);
         load.wait_for_more();

@@ -58,7 +58,7 @@ pub(super) fn check_differences(workspace: &Workspace) -> Vec<Problem> {
     let listed: Vec<&str> = pages
         .iter()
         .flat_map(|(text, _)| text.lines())
-        .filter_map(|line| line.strip_prefix(DIFFERENCES)?.strip_suffix("}}"))
+        .filter_map(|line| line.strip_circumfix(DIFFERENCES, "}}"))
         .collect();
     let files = differences::files(&workspace.root);
     if files.is_empty() {

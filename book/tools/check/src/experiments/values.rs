@@ -19,7 +19,7 @@ pub trait Values {
 
     /// Computes `a`, `'text'` or `a - b`, from left to right.
     fn compute(&self, expression: &str) -> Result<String> {
-        if let Some(text) = expression.strip_prefix('\'').and_then(|rest| rest.strip_suffix('\'')) {
+        if let Some(text) = expression.strip_circumfix('\'', '\'') {
             return Ok(text.into());
         }
         let [right, operator, left] = expression.rsplitn(3, ' ').collect::<Vec<_>>()[..] else {

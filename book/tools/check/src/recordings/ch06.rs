@@ -113,7 +113,7 @@ fn pipeline() -> Table {
         let ranges = compare::even_ranges(count);
         let owner = |slot: &Slot| ranges.partition_point(|range| range.last < *slot);
         let nodes: Vec<usize> = slots.iter().map(owner).collect();
-        let changes = nodes.windows(2).filter(|pair| pair[0] != pair[1]).count();
+        let changes = nodes.array_windows().filter(|[node, next]| node != next).count();
         let numbers = [count, nodes.len(), changes + 1, 1, batches(&nodes).len()];
         table = table.row(numbers.map(|number| (number as u64).into()));
     }

@@ -90,7 +90,7 @@ fn matches_masked(expected: &[String], actual: &[String]) -> bool {
 fn fits(pattern: &str, line: &str) -> bool {
     let Some((start, rest)) = pattern.split_once('…') else { return pattern == line };
     let (middle, end) = rest.rsplit_once('…').unwrap_or(("", rest));
-    let between = line.strip_prefix(start).and_then(|line| line.strip_suffix(end));
+    let between = line.strip_circumfix(start, end);
     between.is_some_and(|between| contains(between, middle))
 }
 

@@ -51,8 +51,8 @@ fn addresses(line: &CommandLine) -> Option<Vec<SocketAddrV4>> {
     }
     let host = line.value_of("-h").map_or(Ok(Ipv4Addr::LOCALHOST), str::parse).ok()?;
     // A library's writer takes several ports.
-    let ports = line.arguments.windows(2).filter(|pair| pair[0] == "-p");
-    ports.map(|pair| Some(SocketAddrV4::new(host, pair[1].parse().ok()?))).collect()
+    let ports = line.arguments.array_windows().filter(|[option, _]| option == "-p");
+    ports.map(|[_, port]| Some(SocketAddrV4::new(host, port.parse().ok()?))).collect()
 }
 
 #[cfg(test)]

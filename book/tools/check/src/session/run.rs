@@ -487,7 +487,7 @@ impl Session<'_> {
     /// Replaces the actual ports and IDs in the output by those of the page. Drops the time that `redis-cli`
     /// prints after a slow reply, and its warning that a server has no password.
     fn on_page(&self, output: &[String]) -> Vec<String> {
-        let seconds = |line: &str| line.strip_prefix('(')?.strip_suffix("s)")?.parse::<f32>().ok();
+        let seconds = |line: &str| line.strip_circumfix('(', "s)")?.parse::<f32>().ok();
         let lines = output
             .iter()
             .filter(|line| seconds(line).is_none() && !line.starts_with("AUTH failed: ERR AUTH"));

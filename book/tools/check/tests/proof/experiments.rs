@@ -1,6 +1,7 @@
 //! The check rejects an experiment that does not show what it claims, and the engine replays what was
 //! recorded.
 
+use std::assert_matches;
 use std::fs;
 use std::path::Path;
 
@@ -51,7 +52,7 @@ fn the_check_reports_each_kind_of_authoring_error() {
         (&PROMISES[PROMISES.find("[promise.experiment]").unwrap()..], "", "has no experiment"),
     ] {
         let problems = load(&root, &PROMISES.replace(right, wrong)).check();
-        assert!(matches!(&problems[..], [(_, why)] if why.contains(expected)), "{wrong}: {problems:?}");
+        assert_matches!(&problems[..], [(_, why)] if why.contains(expected), "{wrong}");
     }
 }
 

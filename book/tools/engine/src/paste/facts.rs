@@ -200,8 +200,7 @@ impl Layout {
     pub(super) fn add(&mut self, name: String, role: &str, at: &Address, is_read: bool) -> &mut Host {
         self.read.extend(is_read.then(|| name.clone()));
         let (address, port) = if at.is_unknown() { Default::default() } else { (at.host.clone(), at.port) };
-        self.hosts.push(Host { name, role: role.into(), address, port, ..Host::default() });
-        self.hosts.last_mut().expect("the new host")
+        self.hosts.push_mut(Host { name, role: role.into(), address, port, ..Host::default() })
     }
 
     pub(super) fn warn(&mut self, code: &'static str, name: &str) {

@@ -41,8 +41,7 @@ fn a_complete_transfer_has_the_real_snapshot_size_and_output_buffer() {
     let end = first_ended(&run);
     assert_eq!((text(end, "outcome"), &end["sent"]), ("complete", &end["size"]));
     let mut labels = run["events"].as_array().expect("a list").iter().map(|event| text(event, "label"));
-    let size =
-        labels.find_map(|label| label.strip_prefix("<snapshot ")?.strip_suffix(" bytes>")?.parse().ok());
+    let size = labels.find_map(|label| label.strip_circumfix("<snapshot ", " bytes>")?.parse().ok());
     assert!(number(end, "size").abs_diff(size.expect("a snapshot")) < 256, "{end}, not {size:?}");
 
     let mut transfers = run["transfers"].as_array().expect("a list").iter();

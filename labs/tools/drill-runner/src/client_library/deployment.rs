@@ -215,7 +215,7 @@ impl<'a> Deployment<'a> {
             let no_effect =
                 || Problem::Operation(format!("`{command}` has no effect. Its reply is `{reply}`"));
             let is_done = || has_role(successor, "master") && has_role(master, "slave");
-            Ok(self.testbed.wait(HANDOVER_LIMIT, || is_done().then_some(()).ok_or_else(no_effect))?)
+            Ok(self.testbed.wait(HANDOVER_LIMIT, || is_done().ok_or_else(no_effect))?)
         })?;
         match self.shape {
             // A sentinel disconnects the clients of a node that it reconfigures. The old master already

@@ -1,5 +1,6 @@
 //! What each push checks: redis-py, lab 12's client, and wrappers that must not pass.
 
+use std::assert_matches;
 use std::fs;
 use std::io::Read;
 use std::net::{TcpListener, TcpStream};
@@ -257,7 +258,7 @@ fn neither_a_frozen_master_nor_the_program_outlives_the_drill() {
         for mut connection in connections {
             connection.set_read_timeout(Some(std::time::Duration::from_secs(60))).unwrap();
             let end = connection.read_to_end(&mut Vec::new()).map_err(|error| error.kind());
-            assert!(matches!(end, Ok(0) | Err(std::io::ErrorKind::ConnectionReset)), "{signal}: {end:?}");
+            assert_matches!(end, Ok(0) | Err(std::io::ErrorKind::ConnectionReset), "{signal}");
         }
     }
 }

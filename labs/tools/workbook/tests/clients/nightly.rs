@@ -1,5 +1,6 @@
 //! What each night checks: all three libraries, and the book's table of their default settings.
 
+use std::assert_matches;
 use std::fs;
 use std::path::Path;
 use std::process::Command;
@@ -83,7 +84,7 @@ fn the_safe_retry_cannot_write_while_its_slot_migrates() {
     let Some(server) = installed(PYTHON).and(drills::redis()) else { return };
     let args = format!("--shape cluster --fault migration {PYTHON} labs/clients/redis-py/safe_retry.py");
     let screen = start(&server, &args).finish().screen;
-    assert!(matches!(rows(&screen)[..], [Row { passes: false, twice: 0, .. }]), "{screen}");
+    assert_matches!(rows(&screen)[..], [Row { passes: false, twice: 0, .. }], "{screen}");
 }
 
 #[test]

@@ -4,6 +4,8 @@ mod newer;
 mod redis;
 mod valkey;
 
+use std::assert_matches;
+
 use bus::{
     Arrival, Bitmap, Body, Decoder, Extension, Gossip, HEADER_LEN, Header, Kind, Packet, PacketError, encode,
     message_flag,
@@ -235,7 +237,7 @@ fn a_huge_claimed_length_allocates_no_memory() {
     packet[4..8].copy_from_slice(&u32::MAX.to_be_bytes());
     let mut decoder = Decoder::new(1 << 20);
     decoder.feed(&packet);
-    assert!(matches!(decoder.next(), Ok(Some(Arrival::Dropped { kind: 0, .. }))));
+    assert_matches!(decoder.next(), Ok(Some(Arrival::Dropped { kind: 0, .. })));
     for _ in 0..1000 {
         decoder.feed(&[0; 4096]);
         assert_eq!(decoder.next(), Ok(None));
@@ -285,6 +287,6 @@ fn a_wrong_extension_length_drops_the_packet() {
     assert_eq!(with(&|packet| packet[HEADER_LEN] = 1), Err(PacketError::ExtensionCut));
     assert_eq!(with(&|packet| packet.truncate(HEADER_LEN + 24)), Err(PacketError::ExtensionCut));
     assert_eq!(with(&|packet| packet[2215] = 3), Err(PacketError::ExtensionCut));
-    assert!(matches!(with(&|packet| packet[2215] = 1), Err(PacketError::Length { .. })));
-    assert!(matches!(with(&|packet| packet[2253] = 0), Err(PacketError::Length { .. })));
+    assert_matches!(with(&|packet| packet[2215] = 1), Err(PacketError::Length { .. }));
+    assert_matches!(with(&|packet| packet[2253] = 0), Err(PacketError::Length { .. }));
 }

@@ -3,6 +3,8 @@
 //! The packets are built byte by byte in the layout of Redis 7.2 and Valkey, so the tests do not depend on
 //! our encoder. The header is from a captured packet.
 
+use std::assert_matches;
+
 use bus::{Arrival, Body, Decoder, Extension, HEADER_LEN, Kind, Packet, PacketError};
 
 const NAME: &str = "0123456789abcdef0123456789abcdef01234567";
@@ -91,7 +93,7 @@ fn a_known_extension_with_malformed_data_is_skipped() {
     for one in &bad {
         let packet = heartbeat(&[one.clone(), extension(3, NAME.as_bytes())]);
         let [first, second] = extensions(&packet)[..] else { panic!("two of them") };
-        assert!(matches!(first, Extension::Other(_)), "{first:?}");
+        assert_matches!(first, Extension::Other(_));
         assert_eq!(second, Extension::ShardId(NAME.parse().expect("an id")));
     }
     // A future version may make an extension longer.
@@ -106,7 +108,7 @@ fn decoding_continues_after_a_truncated_packet() {
         let mut cut = whole[..length].to_vec();
         cut[4..8].copy_from_slice(&(length as u32).to_be_bytes());
         let why = Packet::parse(&cut).expect_err("a part is missing");
-        assert!(matches!(why, PacketError::ExtensionCut | PacketError::Length { .. }), "{length}: {why}");
+        assert_matches!(why, PacketError::ExtensionCut | PacketError::Length { .. }, "{length}: {why}");
         let mut decoder = Decoder::new(1000);
         decoder.feed(&[&cut[..], &whole].concat());
         assert_eq!(decoder.next(), Ok(Some(Arrival::Packet(cut.into()))), "its length is honest");

@@ -1,5 +1,7 @@
 //! `DUMP` and `RESTORE`, which also test every RDB encoding of lists and hashes.
 
+use std::assert_matches;
+
 use core_types::{ArgsBuf, ExpiredKey, Rng, show_command};
 use keyspace::rdb::{BadDump, MissingType, crc64, dump, restore};
 use keyspace::{Keyspace, Value};
@@ -178,7 +180,7 @@ fn corrupt_payloads_are_rejected() {
     ] {
         let loaded = load(kind, &value);
         let value = core_types::show_bytes(&value);
-        assert!(matches!(loaded, Err(BadDump::Format(_))), "type {kind}, {value}: {loaded:?}");
+        assert_matches!(loaded, Err(BadDump::Format(_)), "type {kind}, {value}");
     }
 }
 

@@ -1,5 +1,7 @@
 //! Files and payloads of newer servers, including formats that no release has yet.
 
+use std::assert_matches;
+
 use keyspace::Keyspace;
 use keyspace::rdb::{BadDump, Loader, Options, RdbErrorKind, crc64, load, restore};
 
@@ -131,5 +133,5 @@ fn both_widths_of_a_backlen_are_accepted_at_the_boundary() {
     }
     let padded_elsewhere = list_with_backlen(16_382, b"\x00\xff\xfe");
     let error = load(&padded_elsewhere, 1, 1, Options::default()).unwrap_err();
-    assert!(matches!(error.kind, RdbErrorKind::Value(..)), "{error}");
+    assert_matches!(error.kind, RdbErrorKind::Value(..), "{error}");
 }

@@ -1,5 +1,7 @@
 //! Sets and sorted sets in RDB files, in every encoding that Redis has used.
 
+use std::assert_matches;
+
 use core_types::{Millis, Rng};
 use keyspace::rdb::{Aux, Loader, Options, RdbErrorKind, load, save};
 
@@ -88,7 +90,7 @@ fn corrupt_sets_are_rejected() {
         (20, string(b"\x0d\0\0\0\x02\0\x81a\x02\x81a\x02\xff")),
     ] {
         let error = load(&file(kind, &value), 1, 1, Options::default()).unwrap_err();
-        assert!(matches!(error.kind, RdbErrorKind::Value(..)), "type {kind}, {value:?}: {error}");
+        assert_matches!(error.kind, RdbErrorKind::Value(..), "type {kind}, {value:?}: {error}");
     }
 }
 

@@ -1,5 +1,6 @@
 //! Tests of one sentinel against fake instances, in virtual time.
 
+use std::assert_matches;
 use std::collections::BTreeMap;
 
 use core_types::{Args, Endpoint, Epoch, Frame, Millis, Offset, Rng, RunId};
@@ -544,5 +545,5 @@ fn a_new_address_or_id_of_a_peer_replaces_its_link_in_all_groups() {
     bench.hello("third", 'b', PEER + 1);
     bench.run(Millis(500));
     assert_eq!(GROUPS.map(|group| bench.sentinel.masters[group].sentinels.len()), [0, 0, 1]);
-    assert!(matches!(bench.links_to(PEER + 1)[..], [link] if link != moved[0]));
+    assert_matches!(bench.links_to(PEER + 1)[..], [link] if link != moved[0]);
 }

@@ -1,5 +1,7 @@
 //! Resynchronisation, `FAILOVER`, and links that halt. `transcripts/resync.txt` has more.
 
+use std::assert_matches;
+
 use crate::harness::Network;
 
 /// A master on 7000 and a synchronised replica on 7001, with one key.
@@ -60,7 +62,7 @@ fn assert_halts(mut net: Network, commands: &[&str], reason: &str) {
     }
     net.pass(2_000);
     let halts: Vec<&String> = net.log.iter().filter(|line| line.contains("cannot apply")).collect();
-    assert!(matches!(halts[..], [line] if line.contains(reason)), "{commands:?}: {:#?}", net.log);
+    assert_matches!(halts[..], [line] if line.contains(reason), "{commands:?}: {:#?}", net.log);
     assert_eq!(net.node(7001).replication_offset(), offset, "{commands:?}");
     assert!(*net.node(7001).keyspace() == data, "{commands:?}");
     assert_eq!(net.info(7001, "slave_priority"), "0");

@@ -335,8 +335,7 @@ impl<'t> Net<'t> {
             if self.blocked.contains(&(to, from)) {
                 stream.unacknowledged += len;
             }
-            while let Some(&(_, id)) = stream.messages.front().filter(|(at, _)| *at <= stream.delivered) {
-                stream.messages.pop_front();
+            while let Some((_, id)) = stream.messages.pop_front_if(|(at, _)| *at <= stream.delivered) {
                 if let Some(trace) = self.trace.as_deref_mut() {
                     trace.receive(now, id);
                 }

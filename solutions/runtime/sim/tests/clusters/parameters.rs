@@ -126,7 +126,7 @@ impl Parameters {
     /// A fixed setting for scenarios: three masters, and a replica for each index in `replicas`.
     pub(crate) fn plain(rng: &mut Rng, replicas: &[usize]) -> Parameters {
         let cuts = [0, 5461, 10923, Slot::COUNT];
-        let masters = cuts.windows(2).map(|cut| (None, Some(cut[0]..=cut[1] - 1)));
+        let masters = cuts.array_windows().map(|&[start, end]| (None, Some(start..=end - 1)));
         let roles = masters.chain(replicas.iter().map(|master| (Some(*master), None)));
         let nodes = roles.map(|(master, slots)| {
             let id = NodeParameters::draw(rng).member.id;

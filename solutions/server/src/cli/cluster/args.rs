@@ -176,7 +176,7 @@ impl FromStr for Address {
         // Like redis-cli, accept an `@bus-port` suffix, which users paste from CLUSTER NODES.
         let (text, _) = text.split_once('@').unwrap_or((text, ""));
         let (host, port) = text.rsplit_once(':').ok_or(wrong)?;
-        let host = host.strip_prefix('[').and_then(|host| host.strip_suffix(']')).unwrap_or(host);
+        let host = host.strip_circumfix('[', ']').unwrap_or(host);
         match port.parse() {
             Ok(port) if port > 0 && !host.is_empty() => Ok(Address(Endpoint::new(host, port))),
             _ => Err(wrong),

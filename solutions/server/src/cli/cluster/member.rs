@@ -55,7 +55,7 @@ impl Member {
     /// Parses one slot field: `5`, `5-7`, `[5->-id]` or `[5-<-id]`.
     fn add(&mut self, field: &str) -> Option<()> {
         let slot = |text: &str| Slot::new(text.parse().ok()?);
-        if let Some(open) = field.strip_prefix('[').and_then(|field| field.strip_suffix(']')) {
+        if let Some(open) = field.strip_circumfix('[', ']') {
             if let Some((number, to)) = open.split_once("->-") {
                 self.migrating.push((slot(number)?, to.parse().ok()?));
             } else {

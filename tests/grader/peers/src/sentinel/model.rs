@@ -144,7 +144,7 @@ impl Peer {
     /// The longest time without a PING that has ended after `since`, or has not ended yet.
     pub(super) fn ping_gap(&self, since: Instant) -> Duration {
         let pings = [self.arrivals("PING"), &[Instant::now()]].concat();
-        let gaps = pings.windows(2).filter(|pair| pair[1] >= since).map(|pair| pair[1] - pair[0]);
+        let gaps = pings.array_windows().filter(|[_, next]| *next >= since).map(|&[ping, next]| next - ping);
         gaps.max().unwrap_or_default()
     }
 

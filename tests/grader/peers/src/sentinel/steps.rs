@@ -53,7 +53,7 @@ impl Group<'_> {
         let result = self.run.wait_for(otherwise, || {
             let mut rounds = self.world()[name].arrivals(command)[before..].to_vec();
             rounds.dedup_by(|next, kept| *next - *kept < PERIOD / 2);
-            let is_prompt = rounds.windows(3).any(|rounds| rounds[2] - rounds[0] < limit);
+            let is_prompt = rounds.array_windows().any(|&[first, _, third]| third - first < limit);
             require(is_prompt || rounds.len() < 4, otherwise)?;
             Ok(is_prompt.then_some(()))
         });

@@ -1,5 +1,7 @@
 //! Scenarios with one sentinel, which monitors nodes of the same or another kind.
 
+use std::assert_matches;
+
 use core_types::Frame;
 use system::reply::{bulk, ok};
 use system::topology::{each_newer, together};
@@ -210,7 +212,7 @@ fn the_only_replica_is_promoted_although_it_has_not_synced() {
 fn hands_over(sentinels: [Kind; 3], nodes: Kind) {
     let Group { master, preferred, other, sentinels } = Group::start(sentinels, [nodes; 3], &[], "");
     let order = |option: &str| sentinels[0].run(&format!("SENTINEL FAILOVER {WATCHED} {option}"));
-    assert!(matches!(order("GENTLY"), Frame::Error(text) if text.starts_with("ERR")));
+    assert_matches!(order("GENTLY"), Frame::Error(text) if text.starts_with("ERR"));
     master.run("INCR count");
     assert_eq!(order("COORDINATED"), ok());
     let acknowledged = count_until_demoted(&master).max(1);

@@ -87,8 +87,8 @@ fn stop_master(run: &mut Run<'_>, method: Method) -> Result<[u64; 3]> {
     run.wait(2000)?;
     let acknowledged =
         run.playback.world.get::<ClusterClient>(writer).context("it runs")?.acknowledged().to_vec();
-    let gaps = acknowledged.windows(2).filter(|pair| pair[1].at >= begin);
-    let gap = gaps.map(|pair| pair[1].at.since(pair[0].at).0).max().unwrap_or(0);
+    let gaps = acknowledged.array_windows().filter(|[_, next]| next.at >= begin);
+    let gap = gaps.map(|[ack, next]| next.at.since(ack.at).0).max().unwrap_or(0);
     let lost =
         acknowledged.iter().filter(|ack| !run.playback.holds("a", &format!("{{order:2}}:{}", ack.write)));
     Ok([gap, acknowledged.len() as u64, lost.count() as u64])

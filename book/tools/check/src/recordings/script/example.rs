@@ -37,8 +37,9 @@ impl Outline {
             Patterns::next(pattern, &run.events, 0)?;
         }
         let (mut steps, mut before) = (Vec::new(), self.hosts_after(&[])?);
-        for bounds in starts.windows(2) {
-            let (own, next) = (&log.events[bounds[0]..bounds[1]], log.events.get(bounds[1]));
+        for &[start, next_start] in starts.array_windows() {
+            let own = &log.events[start..next_start];
+            let next = log.events.get(next_start);
             let end = own.last().context("the log is empty")?.at;
             let is_next = |event: &Event| {
                 next.is_some_and(|next| (next.at, any_line(&next.kind)) == (event.at, any_line(&event.kind)))

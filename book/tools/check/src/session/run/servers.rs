@@ -106,7 +106,7 @@ impl Session<'_> {
 
     /// If `command` is `cat PORT.pid`: that server's process ID on the page. The file has the actual one.
     pub(super) fn pid_in_file(command: &str) -> Option<u16> {
-        PAGE_PID_BASE.checked_add(command.strip_prefix("cat ")?.strip_suffix(".pid")?.parse().ok()?)
+        PAGE_PID_BASE.checked_add(command.strip_circumfix("cat ", ".pid")?.parse().ok()?)
     }
 
     /// If `line` is the field of `INFO` with the process ID of one of the servers: that line on the page.

@@ -1,5 +1,7 @@
 //! `nodes.conf` on a slow disk: packets wait until a change is durable, and are then sent at once.
 
+use std::assert_matches;
+
 use core_types::{Epoch, NodeId, Rng};
 use node::{ConnId, FileEffect};
 
@@ -37,18 +39,18 @@ fn is_sync(effect: &FileEffect) -> bool {
 fn an_fsync_does_not_make_a_later_write_durable() {
     let (mut node, peer, inbound) = with_a_slow_disk();
     bump(&mut node, peer, inbound, 50);
-    assert!(matches!(&node.queue[..], [write] if is_write(write)), "{:?}", node.queue);
+    assert_matches!(&node.queue[..], [write] if is_write(write));
     node.run_disk_op(0);
-    assert!(matches!(&node.queue[..], [sync] if is_sync(sync)), "{:?}", node.queue);
+    assert_matches!(&node.queue[..], [sync] if is_sync(sync));
     bump(&mut node, peer, inbound, 60);
     // The pong to this ping carries the second epoch.
     node.recv(inbound, &fake_packets::ping(peer));
-    assert!(matches!(&node.queue[..], [sync, write] if is_sync(sync) && is_write(write)), "{:?}", node.queue);
+    assert_matches!(&node.queue[..], [sync, write] if is_sync(sync) && is_write(write));
     // The sync of the first epoch ends before the second one is written.
     node.run_disk_op(0);
     assert_eq!(node.sent(inbound).epochs(), [Epoch(51)], "the second epoch is not even written");
     node.run_disk_op(0);
-    assert!(matches!(&node.queue[..], [sync] if is_sync(sync)), "it is owed a sync: {:?}", node.queue);
+    assert_matches!(&node.queue[..], [sync] if is_sync(sync), "it is owed a sync");
     assert_eq!(node.sent(inbound).epochs(), [], "it is written, but not synced");
     node.run_disk_op(0);
     assert_eq!(node.sent(inbound).epochs(), [Epoch(61)], "it speaks again");

@@ -99,9 +99,7 @@ impl Bare {
 
     /// Delivers this millisecond's events, and runs the ticks that are due.
     fn millisecond(&mut self) {
-        while self.wire.front().is_some_and(|(at, ..)| *at <= self.now)
-            && let Some((_, from, event)) = self.wire.pop_front()
-        {
+        while let Some((_, from, event)) = self.wire.pop_front_if(|(at, ..)| *at <= self.now) {
             self.arrive(from, event);
         }
         for index in 0..self.size.nodes {

@@ -254,6 +254,8 @@ impl Cluster<'_> {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
 
     #[test]
@@ -280,8 +282,8 @@ mod tests {
     fn commands_beyond_the_budget_are_refused() {
         let mut skewed = SkewedCluster::build(1).expect("no rule is broken");
         let mut asker = Asker::new(&mut skewed.cluster, 2);
-        assert!(matches!(asker.call(0, "DBSIZE"), Frame::Integer(_)));
-        assert!(matches!(asker.call(9, "DBSIZE"), Frame::Error(_)));
+        assert_matches!(asker.call(0, "DBSIZE"), Frame::Integer(_));
+        assert_matches!(asker.call(9, "DBSIZE"), Frame::Error(_));
         assert_eq!(asker.call(0, "DBSIZE"), Frame::Error("NOTSENT no command is left".into()));
         assert_eq!((asker.left(), asker.asked(), asker.refused().len()), (0, 3, 2));
     }
