@@ -33,15 +33,3 @@ pub(crate) fn strings(server: &Server, count: u64) {
     let set = |number| vec![b"SET".to_vec(), numbered("key:", number, 12), numbered("value:", number, 26)];
     run(server, (0..count).map(set));
 }
-
-/// Writes `count` hashes of ten small fields.
-pub(crate) fn hashes(server: &Server, count: u64) {
-    let set = |number| {
-        let mut args = vec![b"HSET".to_vec(), numbered("hash:", number, 11)];
-        for field in 0..10 {
-            args.extend([numbered("field", field, 2), numbered("value:", number * 10 + field, 7)]);
-        }
-        args
-    };
-    run(server, (0..count).map(set));
-}

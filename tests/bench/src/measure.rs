@@ -127,23 +127,19 @@ pub(crate) fn cpu_time_nanos(pid: u32) -> Option<u64> {
 }
 
 /// The resident memory of a process in MiB. Linux only.
+#[cfg(target_os = "linux")]
 pub(crate) fn resident(pid: u32) -> Result<f64> {
     memory_field(pid, "status", "VmRSS:")
 }
 
-/// The peak resident memory of this process during `work`, in MiB. Linux only.
-pub(crate) fn peak_resident(work: impl FnOnce() -> Result<()>) -> Result<f64> {
-    reset_peak(std::process::id())?;
-    work()?;
-    memory_field(std::process::id(), "status", "VmHWM:")
-}
-
 /// Resets the peak resident memory of a process: see proc_pid_clear_refs(5).
+#[cfg(target_os = "linux")]
 pub(crate) fn reset_peak(pid: u32) -> Result<()> {
     std::fs::write(format!("/proc/{pid}/clear_refs"), "5").context("this system does not tell peak memory")
 }
 
 /// A field of one of a process's files in `/proc`, in MiB.
+#[cfg(target_os = "linux")]
 pub(crate) fn memory_field(pid: u32, file: &str, name: &str) -> Result<f64> {
     let text = std::fs::read_to_string(format!("/proc/{pid}/{file}")).unwrap_or_default();
     let line = text.lines().find_map(|line| line.strip_prefix(name)?.strip_suffix("kB"));

@@ -1,18 +1,22 @@
 //! The longest pause that a client sees while it writes to one large value during a snapshot.
 //!
-//! As in [`expiry_and_eviction`](crate::expiry_and_eviction), time spent waiting for a CPU is subtracted.
+//! On a busy machine a reply may also be late because a process is waiting for a CPU. That time is
+//! subtracted, for both the server and the probing client.
 
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::thread::scope;
+use std::thread::{park_timeout, scope};
+use std::time::Duration;
 
 use anyhow::{Result, anyhow};
 use clap::{Args, ValueEnum};
 use system::{Server, wait};
 
-use crate::expiry_and_eviction::slowest_reply;
 use crate::load::{self, numbered};
 use crate::measure::{KINDS, in_turn, median};
 use crate::report;
+
+/// The pause between two latency probes.
+const PAUSE: Duration = Duration::from_millis(1);
 
 #[derive(Args, Debug)]
 pub(crate) struct Options {
@@ -98,4 +102,30 @@ pub(crate) fn run(options: &Options) -> Result<String> {
     let Options { members, rounds, .. } = options;
     let title = format!("slowest reply in ms, {members} elements in one value, medians of {rounds} rounds");
     Ok(format!("{title}\n\n{}\nRatios below 1.00 are in favour of ha-server.", report::pairs(&rows, 1)))
+}
+
+/// Sends numbered commands until `done` is set. Returns the highest latency in milliseconds, minus the time
+/// that either side waited for a CPU.
+fn slowest_reply(server: &Server, done: &AtomicBool, command: impl Fn(u64) -> Vec<Vec<u8>>) -> f64 {
+    let mut client = server.client();
+    let waited = || {
+        let ours = waited_nanos("/proc/thread-self/schedstat");
+        ours + waited_nanos(&format!("/proc/{}/schedstat", server.pid()))
+    };
+    let mut slowest = Duration::ZERO;
+    for command in (0..).map(command).take_while(|_| !done.load(Ordering::Relaxed)) {
+        let waited_before = waited();
+        let asked = wait::now();
+        client.call(&command);
+        let took = asked.elapsed();
+        slowest = slowest.max(took.saturating_sub(Duration::from_nanos(waited() - waited_before)));
+        park_timeout(PAUSE);
+    }
+    slowest.as_secs_f64() * 1000.0
+}
+
+/// How long a thread has waited for a CPU, in nanoseconds. Zero if the system does not report it.
+fn waited_nanos(path: &str) -> u64 {
+    let text = std::fs::read_to_string(path).unwrap_or_default();
+    text.split(' ').nth(1).and_then(|nanos| nanos.parse().ok()).unwrap_or_default()
 }

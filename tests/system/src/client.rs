@@ -167,7 +167,7 @@ impl Client {
     }
 
     /// The next `count` bytes, or fewer if the connection ends before.
-    pub fn read_exactly(&mut self, count: usize) -> Vec<u8> {
+    pub(crate) fn read_exactly(&mut self, count: usize) -> Vec<u8> {
         let mut bytes = Vec::new();
         (&mut self.0.socket).take(count as u64).read_to_end(&mut bytes).expect("bytes, or the end");
         bytes
