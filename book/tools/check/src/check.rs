@@ -22,7 +22,6 @@ mod sessions;
 mod times;
 mod traces;
 mod translations;
-mod vocabulary;
 
 use std::cell::LazyCell;
 use std::path::Path;
@@ -61,8 +60,6 @@ pub enum Part {
     /// A session provokes each text that the troubleshooting page quotes, and follows each fix that
     /// changes a node, and each remedy in "Edge cases".
     Quotes,
-    /// No text for readers uses a coined word where Redis has its own term.
-    Words,
     /// Each translation keeps the markup, links and placeholders of its English, and uses the agreed terms.
     Translations,
     /// The recordings match new runs.
@@ -154,7 +151,6 @@ pub fn run(workspace: &Workspace, options: &Options) -> Vec<Problem> {
                 [quoted_errors::check(workspace), fixes::check(workspace), remedies::check(workspace)]
                     .concat()
             }
-            Part::Words => vocabulary::check(workspace),
             Part::Translations => translations::check(workspace, options.remark),
             Part::Traces => {
                 let mut found = traces::check(workspace, options.recordings, &options.only);

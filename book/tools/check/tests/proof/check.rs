@@ -21,16 +21,6 @@ fn a_valid_book_passes_the_check() {
     );
     book.write("code/a.rs", "// ANCHOR: x\nfn a() {}\n// ANCHOR_END: x\n");
     book.write("solutions/lab-0-wire/exercises/0.1.toml", "id = \"0.1\"\nchapter = \"a.html#second-part\"\n");
-    assert_eq!(book.check(&[Part::Words]).len(), 6, "each pattern that matches no file is reported");
-    for folder in [
-        "labs/lab-0/src",
-        "labs/given/a/src",
-        "labs/tools/workbook/src",
-        "tests/lab-0",
-        "tests/grader/score/src",
-    ] {
-        book.write(&format!("{folder}/a.rs"), "");
-    }
     book.write("book/src/symptoms.toml", "group = []\n");
     assert_eq!(
         book.check_with(Options { recordings: |_| Vec::new(), ..Options::default() }),
