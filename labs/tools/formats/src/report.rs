@@ -205,6 +205,8 @@ impl Report {
 }
 
 impl Diagnosis {
+    /// The kind of an answer that breaks a rule.
+    pub const BROKEN: &str = "broken";
     /// The [kind](Diagnosis::kind) of an answer that does not return, or whose run does not end.
     pub const LOOPS: &str = "loops";
     /// The kind of an answer that calls `thread::sleep`.

@@ -14,7 +14,7 @@ pub struct Topic {
     /// The names of the known mistakes that this topic explains.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub mistakes: Vec<String>,
-    /// An unknown mistake belongs to the first topic that has a text from its fingerprint here.
+    /// An unknown mistake belongs to the first topic that has a text from its failure here.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub cases: Vec<String>,
     /// A nudge, the rule, and a sketch.
@@ -34,9 +34,15 @@ impl Topic {
     }
 }
 
-/// The topic that lists the known mistake, or else the first that matches the fingerprint.
+/// The topic that lists the known mistake, or else the first that matches the failure.
 pub fn hint_topic<'a>(topics: &'a [Topic], score: &Score) -> Option<&'a Topic> {
-    let Diagnosis { fingerprint, mistake } = score.diagnosis.as_ref()?;
-    let known = mistake.as_ref().and_then(|name| topics.iter().find(|topic| topic.mistakes.contains(name)));
-    known.or_else(|| topics.iter().find(|topic| topic.matches(fingerprint)))
+    let diagnosis = score.diagnosis.as_ref()?;
+    let mistake = diagnosis.mistake.as_ref();
+    let known = mistake.and_then(|name| topics.iter().find(|topic| topic.mistakes.contains(name)));
+    let matching = |text: &str| topics.iter().find(|topic| topic.matches(text));
+    known.or_else(|| matching(&diagnosis.fingerprint)).or_else(|| {
+        // A long fingerprint is truncated, so it can lack the end of the explanation of a broken rule.
+        let details = score.details.as_ref().filter(|_| diagnosis.kind() == Diagnosis::BROKEN)?;
+        matching(&details.join(" "))
+    })
 }

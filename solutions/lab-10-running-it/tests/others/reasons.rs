@@ -1,21 +1,25 @@
 //! A wrong answer fails with a reason that its run shows, and gets the hints for that reason.
 
+use std::path::Path;
+
 use core_types::{Broken, Millis, Role};
 use drill::*;
+use formats::report::{Diagnosis, Score};
+use lessons::exercises::Exercise;
+use lessons::hints::hint_topic;
 use sim::Trace;
 use sim::nodes::schedules::{Deployment, Playback};
 
 use super::{order, schedule, suite, wait_for_one};
 
-/// The `rule` of the first topic of hints whose `cases` occur in the detail.
-fn topic<'a>(exercise: &'a str, detail: &str) -> Option<&'a str> {
-    let strings = |topic: &'a str, key: &str| {
-        let line = topic.lines().find(|line| line.starts_with(key)).unwrap_or_default();
-        line.split('"').skip(1).step_by(2)
-    };
-    let mut topics = exercise.split("[[topic]]").skip(1);
-    let topic = topics.find(|topic| strings(topic, "cases = ").any(|case| detail.contains(case)))?;
-    strings(topic, "rule = ").next()
+/// The name of the topic that `cargo workbook hint` chooses for this failure, if it is no known mistake.
+fn topic(id: &str, broken: &Broken) -> Option<String> {
+    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("exercises/{id}.toml"));
+    let exercise: Exercise = lessons::read_toml(&file).expect("the exercise's file");
+    let diagnosis = Diagnosis { fingerprint: score::fingerprint::of_broken(broken, None), mistake: None };
+    let details = broken.detail.lines().map(String::from).collect();
+    let score = Score { diagnosis: Some(diagnosis), details: Some(details), ..Score::default() };
+    hint_topic(&exercise.topics, &score)?.rule.clone()
 }
 
 /// Asserts that 10.1 and 10.3 reject the faults at several times, with this reason, this line in the run,
@@ -24,17 +28,17 @@ fn assert_no_loss(faults: Schedule, reason: &str, line: &str, rule: &str) {
     type Judge = fn(&Schedule, u64, &mut Trace) -> Result<(), Broken>;
     let written = schedule([(500, order())]).then(Millis::ZERO, faults);
     let confirmed = written.clone().at(Millis(500), wait_for_one());
-    for (exercise, judge, wrong) in [
-        (include_str!("../../exercises/10.1.toml"), suite::judge_loss as Judge, written),
-        (include_str!("../../exercises/10.3.toml"), suite::judge_confirmed, confirmed),
-    ] {
+    for (id, judge, wrong) in
+        [("10.1", suite::judge_loss as Judge, written), ("10.3", suite::judge_confirmed, confirmed)]
+    {
         for seed in 0..2 {
             let mut trace = Trace::default();
             let shifted = Schedule::new().then(Millis(seed * 4_321), wrong.clone());
-            let detail = judge(&shifted, seed, &mut trace).expect_err("no write is lost").detail;
+            let broken = judge(&shifted, seed, &mut trace).expect_err("no write is lost");
+            let detail = &broken.detail;
             let run = trace.to_text();
             assert!(detail.contains(reason) && run.contains(line), "seed {seed}: {detail}\n{run}");
-            assert_eq!(topic(exercise, &detail), Some(rule), "{detail}");
+            assert_eq!(topic(id, &broken).as_deref(), Some(rule), "{id}: {detail}");
         }
     }
 }

@@ -26,8 +26,8 @@ pub(crate) fn case(run: &Trace, wrong: Option<&Divergence>, input: Option<&str>)
 }
 
 /// The fingerprint of a broken rule.
-pub(crate) fn of_broken(broken: &Broken, case: Option<String>) -> String {
-    with_case(format!("broken | {} | {}", broken.rule, broken.detail), case)
+pub fn of_broken(broken: &Broken, case: Option<String>) -> String {
+    with_case(format!("{} | {} | {}", Diagnosis::BROKEN, broken.rule, broken.detail), case)
 }
 
 /// The fingerprint of a program's failing stage.

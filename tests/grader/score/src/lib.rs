@@ -35,7 +35,7 @@ mod child;
 mod compare;
 mod difference;
 mod error;
-mod fingerprint;
+pub mod fingerprint;
 mod judge;
 mod lab;
 mod own_tests;
