@@ -123,6 +123,13 @@ pub struct Design {
     pub rule: Option<String>,
 }
 
+impl Design {
+    /// [`Design::rule`] for a design that sends messages without end.
+    pub const BOUNDED_MESSAGES: &str = "The number of messages stays bounded.";
+    /// [`Design::rule`] for a design whose runs cannot be repeated.
+    pub const DETERMINISM: &str = "The same run gives the same result each time.";
+}
+
 /// The stars that a design has earned, and its costs.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Stars {

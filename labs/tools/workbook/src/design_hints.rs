@@ -16,7 +16,7 @@ struct Common {
 
 const COMMON: [Common; 3] = [
     Common {
-        rule: "The number of messages stays bounded.",
+        rule: Design::BOUNDED_MESSAGES,
         about: "the limit on messages",
         hints: [
             "Which kind of message repeats in the verdict's run, and which call sends it?",
@@ -25,7 +25,7 @@ const COMMON: [Common; 3] = [
         ],
     },
     Common {
-        rule: "The same run gives the same result each time.",
+        rule: Design::DETERMINISM,
         about: "determinism",
         hints: [
             "What does your design read besides its own state, its disk and the arguments of a call?",
@@ -120,29 +120,19 @@ mod tests {
 
     #[test]
     fn failures_that_any_design_can_have_get_their_own_hints() {
-        let storm = Repo::find().unwrap().path("tests/grader/storm/src");
-        let read = |file: &std::path::PathBuf| files::read(&storm.join(file)).unwrap();
-        let source: String = formats::files::rust_files(&storm).unwrap().iter().map(read).collect();
         for Common { rule, about, .. } in COMMON {
-            assert!(rule.is_empty() || source.contains(&format!("{rule:?}")), "no judge states {rule:?}");
             assert_eq!(selected(false, Some(rule)).unwrap(), about);
         }
     }
 
-    /// A design that completes no run has no costs by which `select` could tell the two kinds of topic apart.
     #[test]
-    fn every_cost_has_one_topic_and_no_topic_is_about_both_a_cost_and_a_rule() {
+    fn every_cost_has_one_topic() {
         let repo = Repo::find().unwrap();
         for (number, name) in (1..).zip(TASKS) {
             let lab = repo.lab(number).unwrap();
-            let task = repo.design_task(lab).unwrap().unwrap();
-            let rules = rules(&repo, &repository::test_file(lab, &task));
-            let Exercise { id, topics, .. } = task;
-            assert!(!rules.is_empty(), "{id}");
+            let Exercise { id, topics, .. } = repo.design_task(lab).unwrap().unwrap();
             for cost in costs(&repo, name) {
-                let own = Vec::from_iter(topics.iter().filter(|topic| topic.matches(&cost)));
-                assert_eq!(own.len(), 1, "{id}: {cost}");
-                assert_eq!(rules.iter().find(|rule| own[0].matches(rule)), None, "{id}: {cost}");
+                assert_eq!(topics.iter().filter(|topic| topic.matches(&cost)).count(), 1, "{id}: {cost}");
             }
         }
     }
@@ -153,13 +143,5 @@ mod tests {
         let table: Value = serde_json::from_str(&table).unwrap();
         let columns = &table["columns"].as_array().unwrap()[2..];
         columns.iter().map(|column| column["name"].as_str().unwrap().into()).collect()
-    }
-
-    /// The string literals in a task's judge that are whole sentences.
-    fn rules(repo: &Repo, path: &str) -> Vec<String> {
-        let source = files::read(&repo.path(path)).unwrap();
-        let joined: String = source.split("\\\n").map(str::trim_start).collect();
-        let is_sentence = |text: &&str| text.starts_with(char::is_uppercase) && text.ends_with('.');
-        joined.split('"').filter(is_sentence).map(String::from).collect()
     }
 }

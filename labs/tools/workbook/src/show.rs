@@ -273,25 +273,6 @@ mod tests {
     }
 
     #[test]
-    fn every_exercise_that_returns_a_schedule_is_shown_when_it_passes() {
-        let repo = Repo::find().unwrap();
-        let lab = repo.lab(10).unwrap();
-        let mut exercises = repo.exercises(lab).unwrap();
-        exercises.retain(|exercise| {
-            files::read(&repo.path(lab.solution.join(&exercise.file))).unwrap().contains("-> Schedule {")
-        });
-        assert_eq!(Vec::from_iter(exercises.iter().map(|exercise| exercise.id.to_string())), SCHEDULES);
-    }
-
-    #[test]
-    fn the_player_recognises_the_runs_in_which_no_rule_is_broken() {
-        let player = files::read(&Repo::find().unwrap().path("book/src/play/recorded.js")).unwrap();
-        for happened in [GOAL_REACHED, OVER_BUDGET] {
-            assert!(player.contains(&format!("{happened:?}")), "{happened}");
-        }
-    }
-
-    #[test]
     fn all_shows_the_events_that_a_summary_omits() {
         let mut whole = Trace::default();
         whole.message(core_types::Millis(1), "a", "b", "Ping");

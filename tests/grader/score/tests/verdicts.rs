@@ -559,7 +559,7 @@ fn json_report() -> Result<(), Failed> {
 /// `cargo workbook hint` chooses its topic by this rule.
 fn broken_rule() -> Result<(), Failed> {
     let rule = |kind| written(kind, "SCORE_JSON").map(|report| report["task"]["rule"].clone());
-    assert_eq!(rule("design_remembers")?, "The same run gives the same result each time.");
+    assert_eq!(rule("design_remembers")?, formats::report::Design::DETERMINISM);
     assert_eq!(rule("design_panics")?, "");
     Ok(())
 }

@@ -1,18 +1,17 @@
 //! The page of `cargo workbook show`, which replays a recorded run in the player.
 
-use std::path::Path;
-
 use book::serve::{FailedRun, Site};
 use core_types::Millis;
 use drill::{REST, Schedule, cut, heal_all, kill, pause, restart, resume, send};
+use formats::run::{GOAL_REACHED, OVER_BUDGET};
 use serde_json::{Value, json};
 use sim::Trace;
 use sim::nodes::schedules::{Deployment, Playback, summary};
 
 use crate::browser::{PAGES, Reader, serve};
 
-/// Plays a failover, and writes the run in the format of lab 10's harness.
-fn record(file: &Path) {
+/// Plays a failover, and serves the run in the format of lab 10's harness. Returns the site's URL.
+fn serve_run(happened: &str, details: &[&str]) -> String {
     let day = Schedule::new()
         .at(Millis(1000), send("client", "SET order:1 <b>lamp</b>"))
         .at(Millis(2000), cut(&["master", "client"], &[REST]))
@@ -32,10 +31,13 @@ fn record(file: &Path) {
         |trace: &Trace| serde_json::from_str::<Value>(&trace.to_json()).expect("what was just written");
     let run = json!({
         "exercise": "10.1", "title": story.title, "rule": "The write is <lost>.",
-        "happened": "What was seen:", "details": ["it is there"], "yours": story.text_lines(),
+        "happened": happened, "details": details, "yours": story.text_lines(),
         "reference": null, "trace": recorded(&story), "whole": story.whole.as_deref().map(recorded),
     });
-    std::fs::write(file, run.to_string()).expect("a file");
+    let file = tempfile::NamedTempFile::new().expect("a file");
+    std::fs::write(&file, run.to_string()).expect("a file");
+    let run = FailedRun::read(file.path()).expect("a run");
+    serve(Site::listen(PAGES.clone(), "127.0.0.1", 0).expect("a free port").with_run(run))
 }
 
 #[test]
@@ -45,10 +47,7 @@ fn the_player_is_read_only_for_a_recorded_run() {
     reader.visit(&("introduction.html".into(), 0), 1280, "");
     reader.holds(&format!("{CONTROLS}.every(control => part(control) !== null)"));
 
-    let file = tempfile::NamedTempFile::new().expect("a file");
-    record(file.path());
-    let run = FailedRun::read(file.path()).expect("a run");
-    reader.url = serve(Site::listen(PAGES.clone(), "127.0.0.1", 0).expect("a free port").with_run(run));
+    reader.url = serve_run("What was seen:", &["it is there"]);
     for width in [1280, 360] {
         reader.visit(&("run.html".into(), 0), width, "");
         for words in ["10.1 A write", "The write is <lost>.", "it is there", "This is a recorded run"] {
@@ -77,5 +76,22 @@ fn the_player_is_read_only_for_a_recorded_run() {
         // A recorded run has no controls for actions.
         reader.holds(&format!("{CONTROLS}.every(control => part(control) === null)"));
         reader.assert_no_errors();
+    }
+}
+
+#[test]
+fn the_player_recognises_a_passing_schedule_and_a_cost_over_budget() {
+    let Some(mut reader) = Reader::new() else { return };
+    for (happened, last_line) in [
+        (GOAL_REACHED, GOAL_REACHED),
+        // The details after the first are a table, which the player leaves out.
+        (OVER_BUDGET, "Here the rule is broken: too many messages."),
+    ] {
+        reader.url = serve_run(happened, &["too many messages", "Ping 900"]);
+        reader.visit(&("run.html".into(), 0), 1280, "");
+        reader.value("first().click(); until(() => now() > 0)");
+        reader.value("player().pause()");
+        reader.value("player().jump(1e6)");
+        reader.shows("lines()", last_line);
     }
 }

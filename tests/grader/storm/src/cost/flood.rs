@@ -10,6 +10,7 @@ use super::{Ledger, MAX_PARTS, Measured, Message, Parts, Span, Traced, Trigger};
 use crate::{End, Shown};
 
 /// The rule that a flood breaks.
+/// `cargo workbook hint` recognises this text: keep it equal to `formats::report::Design::BOUNDED_MESSAGES`.
 pub(crate) const RULE: &str = "The number of messages stays bounded.";
 
 pub(crate) fn is_flood(end: &End) -> bool {

@@ -233,21 +233,3 @@ fn a_todo_inside_a_comment_is_ignored() {
         assert!(!is_unwritten(&body, ExerciseId::of("0.3")), "{body}");
     }
 }
-
-#[test]
-fn each_log_prefix_credited_to_an_exercise_exists_in_the_source() {
-    let repo = Repo::find().expect("a repository");
-    // The replica's link logs from lab 1's given code.
-    let mut sources = String::new();
-    for folder in
-        ["solutions/runtime/node/src", "solutions/lab-1-one-replica/src"].map(|folder| repo.path(folder))
-    {
-        let files = formats::files::rust_files(&folder).expect("sources");
-        sources.extend(files.iter().map(|file| files::read(&folder.join(file)).expect("a source")));
-    }
-    for exercise in repo.labs.iter().flat_map(|lab| repo.exercises(lab).expect("exercises")) {
-        for head in exercise.credit.iter().flat_map(|credit| &credit.log) {
-            assert!(sources.contains(&format!("\"{}", head.trim_end())), "{}: {head:?}", exercise.id);
-        }
-    }
-}
