@@ -123,6 +123,13 @@ pub struct Design {
     pub rule: Option<String>,
 }
 
+impl Design {
+    /// [`Design::rule`] for a design that sends messages without end.
+    pub const BOUNDED_MESSAGES: &str = "The number of messages stays bounded.";
+    /// [`Design::rule`] for a design whose runs cannot be repeated.
+    pub const DETERMINISM: &str = "The same run gives the same result each time.";
+}
+
 /// The stars that a design has earned, and its costs.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Stars {
@@ -205,6 +212,8 @@ impl Report {
 }
 
 impl Diagnosis {
+    /// The kind of an answer that breaks a rule.
+    pub const BROKEN: &str = "broken";
     /// The [kind](Diagnosis::kind) of an answer that does not return, or whose run does not end.
     pub const LOOPS: &str = "loops";
     /// The kind of an answer that calls `thread::sleep`.
