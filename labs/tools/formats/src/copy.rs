@@ -22,7 +22,7 @@ pub const CHOSEN: &str = "HA_MISTAKES";
 
 /// The source of the run-time switch. It cannot be a dependency, because each copy has its own table of
 /// names.
-const SWITCH: &str = include_str!("../../../../solutions/runtime/switch/src/chosen.rs");
+const SWITCH: &str = include_str!("copy/chosen.rs");
 
 /// A file of a lab or of its solution.
 pub struct Source {

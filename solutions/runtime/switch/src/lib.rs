@@ -4,6 +4,8 @@
 //! unless a set of [`Mistakes`] is active. With the feature `switch` of `node` or `sim`, these modules are
 //! `node::layers`.
 
+// The copies of a learner's labs use the same switch, and nothing in `labs/` may depend on `solutions/`.
+#[path = "../../../../labs/tools/formats/src/copy/chosen.rs"]
 mod chosen;
 
 pub use chosen::{Guard, Mistakes, REDIS_7_0, expand, names};

@@ -1,6 +1,7 @@
 //! The switch: which body of each region runs on this thread.
 //!
-//! `formats::copy` also puts this file into each copy of a lab, with that lab's own `NAMES`.
+//! This file is not a module of `formats`. `formats::copy` puts it into each copy of a lab, with that lab's
+//! own `NAMES`, and the crate `switch` compiles it with the names of all labs.
 
 use std::cell::Cell;
 
