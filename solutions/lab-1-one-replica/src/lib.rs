@@ -7,14 +7,18 @@
 //! master's data, and then follows the stream from exactly the point at which the master started the
 //! snapshot. Both sides count the bytes of the stream. That number is the *replication offset*.
 //!
-//! | file | subject | exercise |
-//! |---|---|---|
-//! | [`handshake`] | the replica's first commands, and which replies it accepts | 1.1, 1.2 |
-//! | [`transfer`] | where the snapshot ends and the stream begins | 1.3 |
-//! | [`full_sync`] | what the master sends to one replica, and when | 1.4 |
-//! | [`stream`] | how commands become the stream, and the stream becomes commands | 1.5, 1.6 |
-//! | [`read_only`] | which commands a node refuses, and who deletes expired keys | 1.7, 1.8 |
-//! | [`role`] | what `REPLICAOF` changes | 1.9 |
+//! | exercise | kind               | file           | subject                          |
+//! | -------- | ------------------ | -------------- | -------------------------------- |
+//! | 1.1      | core               | `handshake.rs` | The replication handshake        |
+//! | 1.3      | core               | `transfer.rs`  | Receiving the snapshot           |
+//! | 1.4      | core               | `full_sync.rs` | Full sync: snapshot, then stream |
+//! | 1.10     | design task        | `task.rs`      | Keeping a replica in sync        |
+//! | 1.6      | extra, recommended | `stream.rs`    | Reading the replication stream   |
+//! | 1.2      | extra              | `handshake.rs` | Parsing the PSYNC reply          |
+//! | 1.5      | extra              | `stream.rs`    | Writing the replication stream   |
+//! | 1.7      | extra              | `read_only.rs` | READONLY, MASTERDOWN and LOADING |
+//! | 1.8      | extra              | `read_only.rs` | Key expiry on replicas           |
+//! | 1.9      | extra              | `role.rs`      | REPLICAOF: changing roles        |
 //!
 //! [`link`] is given. It combines these parts into one state machine for the replica.
 //!

@@ -9,18 +9,18 @@
 //! this lab, so it has no Cargo feature for it. The first score compiles these nodes, which takes about two
 //! minutes.
 //!
-//! | file | what to do there | exercise |
-//! |---|---|---|
-//! | [`loss`] | lose a write that a master has acknowledged | 10.1 |
-//! | [`bound`] | choose the settings that limit the loss | 10.2 |
-//! | [`confirmed`] | lose a write that a replica has confirmed | 10.3 |
-//! | [`resync_loop`] | cause a full resynchronisation loop | 10.4 |
-//! | [`mod@sizes`] | choose the buffer sizes that prevent it | 10.5 |
-//! | [`stale`] | read stale data from a replica that reports its link as up | 10.6 |
-//! | [`stop`] | stop a whole cluster while most of its nodes are connected | 10.7 |
-//! | [`racks`] | place the nodes so that the cluster survives the loss of any rack | 10.8 |
-//! | [`stuck_clusters`] | fix six clusters that cannot fail over, with one line each | 10.9 |
-//! | [`skew`] | find crowded slots, a big key and a hot key, and balance the memory | 10.10 |
+//! | exercise | kind               | file                | subject                              |
+//! | -------- | ------------------ | ------------------- | ------------------------------------ |
+//! | 10.1     | core               | `loss.rs`           | Losing an acknowledged write         |
+//! | 10.2     | core               | `bound.rs`          | Limiting the loss: min-replicas      |
+//! | 10.3     | core               | `confirmed.rs`      | Losing a write despite WAIT          |
+//! | 10.9     | extra, recommended | `stuck_clusters.rs` | Six clusters that cannot fail over   |
+//! | 10.4     | extra              | `resync_loop.rs`    | The full resynchronisation loop      |
+//! | 10.5     | extra              | `sizes.rs`          | Sizing the output buffer and backlog |
+//! | 10.6     | extra              | `stale.rs`          | Stale reads from a replica           |
+//! | 10.7     | extra              | `stop.rs`           | A partition that stops the cluster   |
+//! | 10.8     | extra              | `racks.rs`          | Placing nodes in racks               |
+//! | 10.10    | extra              | `skew.rs`           | Data skew: big keys and hot keys     |
 //!
 //! # Differences from Redis
 //!

@@ -6,12 +6,12 @@
 //!
 //! Afterwards, `cargo workbook riddle 9` starts running nodes with a bug, and gives you no report.
 //!
-//! | exercise | file | bug report |
-//! |---|---|---|
-//! | 11.1 | [`candidate`] | A shard is empty after a failover |
-//! | 11.2 | [`voter`] | The third manual failover times out |
-//! | 11.3 | [`address`] | A rebuilt master is never replaced |
-//! | 11.4 | [`role`] | A new master is listed as a replica |
+//! | exercise | kind  | file           | subject                         |
+//! | -------- | ----- | -------------- | ------------------------------- |
+//! | 11.1     | core  | `candidate.rs` | Keys lost in a failover         |
+//! | 11.2     | core  | `voter.rs`     | Three manual failovers in a row |
+//! | 11.3     | core  | `address.rs`   | A master with an empty disk     |
+//! | 11.4     | extra | `role.rs`      | A master listed as a replica    |
 
 pub mod address;
 pub mod candidate;

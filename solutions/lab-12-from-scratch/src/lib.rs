@@ -1,10 +1,10 @@
 //! Chapter 12: three whole programs, written from scratch. They are independent, so begin with any of them.
 //!
-//! | exercise | file | program |
-//! |---|---|---|
-//! | 12.1 | `replica.rs` | a read-only replica |
-//! | 12.2 | `sentinel.rs` | a sentinel |
-//! | 12.3 | `client.rs` | a client for Redis Cluster |
+//! | exercise | kind    | file          | subject          |
+//! | -------- | ------- | ------------- | ---------------- |
+//! | 12.1     | program | `replica.rs`  | A replica        |
+//! | 12.2     | program | `sentinel.rs` | A sentinel       |
+//! | 12.3     | program | `client.rs`   | A cluster client |
 //!
 //! The crate `kit` (`labs/given/kit`) has their arguments, a RESP connection and a reader for snapshots.
 

@@ -7,13 +7,18 @@
 //! master that keeps a backlog can continue from there. Each replica also reports its offset once a second,
 //! so the master knows which replicas are alive and which writes they have.
 //!
-//! | file | subject | exercise |
-//! |---|---|---|
-//! | [`backlog`] | how much of the stream is kept, and how it is read again | 2.1, 2.2 |
-//! | [`mod@psync`] | whether a replica can continue, and what it asks for | 2.3, 2.4 |
-//! | [`heartbeat`] | how master and replica detect a dead link | 2.5, 2.6 |
-//! | [`acks`] | which replicas have a write (`WAIT`), and when a master refuses writes | 2.7, 2.8 |
-//! | [`lifecycle`] | when a node creates and frees its backlog | 2.9 |
+//! | exercise | kind               | file           | subject                             |
+//! | -------- | ------------------ | -------------- | ----------------------------------- |
+//! | 2.1      | core               | `backlog.rs`   | The backlog: appending and trimming |
+//! | 2.3      | core               | `psync.rs`     | PSYNC: partial or full resync       |
+//! | 2.7      | core               | `acks.rs`      | ACKs and WAIT                       |
+//! | 2.10     | design task        | `task.rs`      | Partial resynchronisation           |
+//! | 2.8      | extra, recommended | `acks.rs`      | min-replicas-to-write               |
+//! | 2.2      | extra              | `backlog.rs`   | Reading from the backlog            |
+//! | 2.4      | extra              | `psync.rs`     | The replica's PSYNC request         |
+//! | 2.5      | extra              | `heartbeat.rs` | The master's heartbeat              |
+//! | 2.6      | extra              | `heartbeat.rs` | The replica's heartbeat             |
+//! | 2.9      | extra              | `lifecycle.rs` | Creating and freeing the backlog    |
 //!
 //! # Differences from Redis
 //!

@@ -8,14 +8,17 @@
 //! so an offset means the same in the whole tree. A promoted node takes a new replication ID, and remembers
 //! the offset up to which the old one is valid.
 //!
-//! | file | subject | exercise |
-//! |---|---|---|
-//! | [`fanout`] | what the log must keep, and what each replica is sent next | 3.1, 3.2 |
-//! | [`snapshot`] | when a snapshot starts, and which replicas share it | 3.3 |
-//! | [`limits`] | when a reader that is too slow is disconnected | 3.4 |
-//! | [`relay`] | what a replica forwards to its own replicas | 3.5 |
-//! | [`history`] | a node's replication IDs, and the position that it offers a new master | 3.6, 3.7 |
-//! | [`sub_replicas`] | when a node disconnects or refuses its own replicas | 3.8 |
+//! | exercise | kind               | file              | subject                              |
+//! | -------- | ------------------ | ----------------- | ------------------------------------ |
+//! | 3.2      | core               | `fanout.rs`       | Feeding replicas from the shared log |
+//! | 3.5      | core               | `relay.rs`        | Relaying the stream to sub-replicas  |
+//! | 3.6      | core               | `history.rs`      | PSYNC2: the secondary replication ID |
+//! | 3.9      | design task        | `task.rs`         | Replicating to thirty replicas       |
+//! | 3.7      | extra, recommended | `history.rs`      | PSYNC after a role change or restart |
+//! | 3.1      | extra              | `fanout.rs`       | Replica cursors in a shared log      |
+//! | 3.3      | extra              | `snapshot.rs`     | Sharing one snapshot among replicas  |
+//! | 3.4      | extra              | `limits.rs`       | Output buffer limits                 |
+//! | 3.8      | extra              | `sub_replicas.rs` | When to disconnect sub-replicas      |
 //!
 //! # Differences from Redis
 //!

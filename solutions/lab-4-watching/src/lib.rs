@@ -7,15 +7,18 @@
 //! considers it subjectively down (SDOWN). That is only one sentinel's *opinion*. A master is objectively
 //! down (ODOWN) when a *quorum* of sentinels share the opinion. Only masters can be objectively down.
 //!
-//! | file | subject | exercise |
-//! |---|---|---|
-//! | [`schedule`] | what is sent when: `PING`, `INFO`, hello | 4.1 |
-//! | [`contact`] | which replies show that an instance is alive | 4.2 |
-//! | [`hello`] | reading a hello message, and refusing a malformed one | 4.3 |
-//! | [`discovery`] | whether a hello comes from a known sentinel, a new one, or one that has moved | 4.4 |
-//! | [`sdown`] | when an instance is subjectively down, and when to reconnect to it | 4.5, 4.6 |
-//! | [`opinions`] | counting the others' opinions, whom to ask, what to answer | 4.7, 4.8 |
-//! | [`tilt`] | when a sentinel must not trust its own clock | 4.9 |
+//! | exercise | kind               | file           | subject                          |
+//! | -------- | ------------------ | -------------- | -------------------------------- |
+//! | 4.2      | core               | `contact.rs`   | Valid PING replies               |
+//! | 4.5      | core               | `sdown.rs`     | SDOWN: subjectively down         |
+//! | 4.7      | core               | `opinions.rs`  | ODOWN: objectively down          |
+//! | 4.10     | design task        | `task.rs`      | Failure detection: dead or slow? |
+//! | 4.8      | extra, recommended | `opinions.rs`  | SENTINEL is-master-down-by-addr  |
+//! | 4.1      | extra              | `schedule.rs`  | Scheduling INFO, PING and hello  |
+//! | 4.3      | extra              | `hello.rs`     | Parsing hello messages           |
+//! | 4.4      | extra              | `discovery.rs` | Sentinel discovery               |
+//! | 4.6      | extra              | `sdown.rs`     | Detecting dead connections       |
+//! | 4.9      | extra              | `tilt.rs`      | TILT mode                        |
 //!
 //! # Differences from Redis
 //!

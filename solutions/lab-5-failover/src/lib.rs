@@ -8,15 +8,17 @@
 //! with the votes of a majority of *all known* sentinels, and at least the quorum. The new configuration
 //! carries the epoch of its failover, and the configuration with the greater epoch always wins.
 //!
-//! | file | subject | exercise |
-//! |---|---|---|
-//! | [`ballot`] | one vote per epoch, on disk first | 5.1 |
-//! | [`mod@leader`] | how many votes a leader needs, and which candidate has them | 5.2 |
-//! | [`attempt`] | when to start, abort and retry a failover | 5.3 |
-//! | [`selection`] | which replica becomes the new master | 5.4 |
-//! | [`stages`] | the failover state machine and its timeouts | 5.5 |
-//! | [`reconfigure`] | when each of the other replicas is reconfigured | 5.6 |
-//! | [`config`] | which configuration is newer, and which instances to correct | 5.7, 5.8 |
+//! | exercise | kind               | file             | subject                                |
+//! | -------- | ------------------ | ---------------- | -------------------------------------- |
+//! | 5.1      | core               | `ballot.rs`      | Voting: one vote per epoch             |
+//! | 5.2      | core               | `leader.rs`      | Leader election: counting votes        |
+//! | 5.5      | core               | `stages.rs`      | The failover state machine             |
+//! | 5.9      | design task        | `task.rs`        | Electing one leader                    |
+//! | 5.4      | extra, recommended | `selection.rs`   | Selecting the replica to promote       |
+//! | 5.3      | extra              | `attempt.rs`     | Failover attempts and retries          |
+//! | 5.6      | extra              | `reconfigure.rs` | Reconfiguring the other replicas       |
+//! | 5.7      | extra              | `config.rs`      | Configuration epochs                   |
+//! | 5.8      | extra              | `config.rs`      | Fixing an instance with the wrong role |
 //!
 //! # Differences from Redis
 //!

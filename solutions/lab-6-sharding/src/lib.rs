@@ -8,15 +8,18 @@
 //! servers changes: nearly all (modulo), about one server's share (consistent hashing), or exactly those that
 //! an operator chooses (hash slots: each key maps to one of 16384 slots, and a table maps slots to servers).
 //!
-//! | file | subject | exercise |
-//! |---|---|---|
-//! | [`mod@modulo`] | choosing a key's server by hash modulo the total weight | 6.1 |
-//! | [`ring`] | consistent hashing: building the ring, and finding the owner of a hash | 6.2, 6.3 |
-//! | [`hash_slot`] | a key's slot: CRC16 and hash tags | 6.4, 6.5 |
-//! | [`bitmap`] | a set of slots as 2048 bytes, and as ranges | 6.6 |
-//! | [`client`] | splitting a pipeline by node, and restoring the order of the replies | 6.7 |
-//! | [`proxy`] | splitting a multi-key command, and merging the replies | 6.8 |
-//! | [`health`] | ejecting a failing server, and retrying it | 6.9 |
+//! | exercise | kind               | file           | subject                          |
+//! | -------- | ------------------ | -------------- | -------------------------------- |
+//! | 6.3      | core               | `ring.rs`      | Ring lookup: the owner of a hash |
+//! | 6.5      | core               | `hash_slot.rs` | Hash tags and the slot of a key  |
+//! | 6.7      | core               | `client.rs`    | Pipelining across nodes          |
+//! | 6.10     | design task        | `task.rs`      | Minimal key movement             |
+//! | 6.2      | extra, recommended | `ring.rs`      | Consistent hashing: the ring     |
+//! | 6.1      | extra              | `modulo.rs`    | Modulo distribution              |
+//! | 6.4      | extra              | `hash_slot.rs` | CRC16 by hand                    |
+//! | 6.6      | extra              | `bitmap.rs`    | The slot bitmap                  |
+//! | 6.8      | extra              | `proxy.rs`     | Splitting multi-key commands     |
+//! | 6.9      | extra              | `health.rs`    | Ejecting a failing server        |
 //!
 //! The other modules are given: [`commands`] (key positions), [`hash`] (hash functions), [`pool`] (a proxy's
 //! server pool) and [`compare`] (the chapter's comparison table).

@@ -6,15 +6,18 @@
 //! **The idea.** Each node pings the others, and gossips about a few of them in every heartbeat. One node's
 //! suspicion is not enough: a node is declared failed when a majority of the masters suspect it.
 //!
-//! | file | subject | exercise |
-//! |---|---|---|
-//! | [`handshake`] | which nodes become members | 7.1 |
-//! | [`heartbeat`] | which members a node pings, and when it suspects one | 7.2, 7.3 |
-//! | [`entries`] | choosing gossip entries, and processing them at the receiver | 7.4, 7.5 |
-//! | [`reports`] | failure reports, and when they expire | 7.6 |
-//! | [`failure`] | when `PFAIL` becomes `FAIL`, and when `FAIL` is cleared | 7.7 |
-//! | [`cluster_state`] | when a node stops serving, and when it resumes | 7.8 |
-//! | [`bandwidth`] | the bandwidth that gossip uses | 7.9 |
+//! | exercise | kind               | file               | subject                              |
+//! | -------- | ------------------ | ------------------ | ------------------------------------ |
+//! | 7.2      | core               | `heartbeat.rs`     | Pings, timeouts and PFAIL            |
+//! | 7.5      | core               | `entries.rs`       | Processing a gossip entry            |
+//! | 7.7      | core               | `failure.rs`       | From PFAIL to FAIL                   |
+//! | 7.10     | design task        | `task.rs`          | Spreading failure news by gossip     |
+//! | 7.8      | extra, recommended | `cluster_state.rs` | Cluster state: stopping and resuming |
+//! | 7.1      | extra              | `handshake.rs`     | CLUSTER MEET: the handshake          |
+//! | 7.3      | extra              | `heartbeat.rs`     | The extra random ping                |
+//! | 7.4      | extra              | `entries.rs`       | Choosing gossip entries              |
+//! | 7.6      | extra              | `reports.rs`       | Failure reports and their expiry     |
+//! | 7.9      | extra              | `bandwidth.rs`     | Gossip bandwidth                     |
 //!
 //! # Differences from Redis
 //!

@@ -7,15 +7,19 @@
 //! migration, each key of the slot is on one of two nodes. The old owner serves the keys that it still has,
 //! and redirects single commands for the others. When it has no keys left, the slot changes owner.
 //!
-//! | file | subject | exercise |
-//! |---|---|---|
-//! | [`mod@route`] | serve, redirect or refuse | 8.1, 8.2, 8.3 |
-//! | [`asking`] | how long `ASKING` and `READONLY` apply | 8.4 |
-//! | [`setslot`] | `MIGRATING`, `IMPORTING` and `CLUSTER SETSLOT` | 8.5 |
-//! | [`cache`] | a client's slot cache, and how it follows redirections | 8.6 |
-//! | [`transfer`] | migrating one slot, despite lost commands and replies | 8.7 |
-//! | [`plan`] | which slots move, and how many | 8.8, 8.9 |
-//! | [`fix`] | repairing a slot that was left open | 8.10 |
+//! | exercise | kind               | file          | subject                          |
+//! | -------- | ------------------ | ------------- | -------------------------------- |
+//! | 8.2      | core               | `route.rs`    | MOVED redirection                |
+//! | 8.3      | core               | `route.rs`    | ASK redirection during migration |
+//! | 8.6      | core               | `cache.rs`    | A smart client's slot cache      |
+//! | 8.11     | design task        | `task.rs`     | Live slot migration              |
+//! | 8.7      | extra, recommended | `transfer.rs` | Migrating one slot               |
+//! | 8.1      | extra              | `route.rs`    | CROSSSLOT and CLUSTERDOWN        |
+//! | 8.4      | extra              | `asking.rs`   | The ASKING and READONLY flags    |
+//! | 8.5      | extra              | `setslot.rs`  | CLUSTER SETSLOT                  |
+//! | 8.8      | extra              | `plan.rs`     | Planning a reshard               |
+//! | 8.9      | extra              | `plan.rs`     | Planning a rebalance             |
+//! | 8.10     | extra              | `fix.rs`      | Fixing an open slot              |
 //!
 //! [`topology`] is given. It parses the slot tables and redirections that nodes send to clients.
 //!

@@ -6,17 +6,19 @@
 //! **The idea.** A replica requests the masters' votes in a new epoch. With a majority, it claims the slots
 //! under that epoch. When two masters claim a slot, the greater epoch wins.
 //!
-//! | file | subject | exercise |
-//! |---|---|---|
-//! | [`mod@rank`] | replica rank and election delay | 9.1 |
-//! | [`age`] | whether a replica's data is fresh enough | 9.2 |
-//! | [`votes`] | granting a vote, and saving it before it is sent | 9.3, 9.4 |
-//! | [`candidate`] | a replica's election, from the delay to the majority | 9.5 |
-//! | [`promotion`] | promoting the winner | 9.6 |
-//! | [`claims`] | who owns a slot that two masters claim | 9.7 |
-//! | [`epochs`] | epoch collisions, and taking an epoch without a vote | 9.8 |
-//! | [`manual`] | `CLUSTER FAILOVER` in its three forms, at the replica and at its master | 9.9 |
-//! | [`replica_migration`] | replica migration to an orphaned master | 9.10 |
+//! | exercise | kind               | file                   | subject                               |
+//! | -------- | ------------------ | ---------------------- | ------------------------------------- |
+//! | 9.3      | core               | `votes.rs`             | Granting a vote                       |
+//! | 9.5      | core               | `candidate.rs`         | The candidate: running an election    |
+//! | 9.7      | core               | `claims.rs`            | Slot claims and configuration epochs  |
+//! | 9.11     | design task        | `task.rs`              | Failover without lost writes          |
+//! | 9.4      | extra, recommended | `votes.rs`             | Saving a vote before sending it       |
+//! | 9.1      | extra              | `rank.rs`              | Replica rank and election delay       |
+//! | 9.2      | extra              | `age.rs`               | Replica validity: the age of the data |
+//! | 9.6      | extra              | `promotion.rs`         | Promoting the winner                  |
+//! | 9.8      | extra              | `epochs.rs`            | Epoch collisions                      |
+//! | 9.9      | extra              | `manual.rs`            | Manual failover                       |
+//! | 9.10     | extra              | `replica_migration.rs` | Replica migration                     |
 //!
 //! # Differences from Redis
 //!

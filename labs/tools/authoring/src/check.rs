@@ -62,7 +62,7 @@ pub(crate) fn check(repo: &Repo, scored: &[Lab]) -> Result<bool> {
 
 /// Checks that the generated files are up to date.
 fn generated(repo: &Repo, lab: &Lab, problems: &mut Problems) -> Result<()> {
-    for (path, expected) in repo.generated_files(lab)? {
+    for (path, expected) in repo.generated_files(lab)?.into_iter().chain(repo.solution_root(lab)?) {
         let shown = files::slashes(&path);
         // `read_source` normalises line endings.
         let Ok(found) = read_source(&repo.path(&path)) else {
@@ -188,12 +188,28 @@ fn untouched_is_red(repo: &Repo, lab: &Lab, problems: &mut Problems) -> Result<(
             problems.push(format!("the starter of {id} is {state} instead of not-started"));
         }
     }
-    let declared = repo.exercises(lab)?;
-    let scored = report.exercises.len();
-    if scored != declared.len() {
-        problems.push(format!("{package} scores {scored} exercises, but {} are declared", declared.len()));
-    }
+    let declared: Vec<String> = repo.exercises(lab)?.iter().map(|exercise| exercise.id.to_string()).collect();
+    let scored: Vec<&str> = report.exercises.iter().map(|score| score.id.as_str()).collect();
+    let suite = files::slashes(&lab.suite().join("suite.rs"));
+    problems.extend(suite_gaps(&declared, &scored).iter().map(|gap| format!("{suite}: {gap}")));
     Ok(())
+}
+
+/// Compares the IDs of the declared exercises with those that the suite scores. Each needs exactly one check.
+fn suite_gaps(declared: &[String], scored: &[&str]) -> Problems {
+    let mut gaps = Problems::new();
+    for id in declared {
+        let checks = scored.iter().filter(|scored_id| *scored_id == id).count();
+        if checks != 1 {
+            gaps.push(format!("exercise {id} needs one `Check`, and has {checks}"));
+        }
+    }
+    for id in scored {
+        if !declared.iter().any(|declared_id| declared_id == id) {
+            gaps.push(format!("{id} has a `Check`, but no exercises/{id}.toml declares it"));
+        }
+    }
+    gaps
 }
 
 fn solution_is_green(repo: &Repo, lab: &Lab, problems: &mut Problems) -> Result<()> {
@@ -212,6 +228,18 @@ fn solution_is_green(repo: &Repo, lab: &Lab, problems: &mut Problems) -> Result<
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn each_declared_exercise_needs_exactly_one_check() {
+        let declared = ["3.1", "3.2", "3.10"].map(String::from);
+        assert_eq!(suite_gaps(&declared, &["3.1", "3.2", "3.10"]), Problems::new());
+        let expected = [
+            "exercise 3.1 needs one `Check`, and has 2",
+            "exercise 3.10 needs one `Check`, and has 0",
+            "3.11 has a `Check`, but no exercises/3.11.toml declares it",
+        ];
+        assert_eq!(suite_gaps(&declared, &["3.1", "3.1", "3.2", "3.11"]), expected);
+    }
 
     #[test]
     fn the_first_differing_line_is_reported() {

@@ -1,4 +1,5 @@
-//! `cargo workbook author generate`: writes the starters, shims and catalogs.
+//! `cargo workbook author generate`: writes the starters, shims and catalogs, and each solution's table of
+//! exercises.
 
 use std::fs;
 use std::path::PathBuf;
@@ -15,7 +16,7 @@ pub(crate) fn generate(repo: &Repo) -> Result<()> {
     for lab in &repo.labs {
         // Only the old sources still name these modules.
         let orphans = orphans(repo, lab)?;
-        for (path, text) in repo.generated_files(lab)? {
+        for (path, text) in repo.generated_files(lab)?.into_iter().chain(repo.solution_root(lab)?) {
             let absolute = repo.path(&path);
             if has_text(&absolute, &text) {
                 continue;

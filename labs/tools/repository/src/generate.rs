@@ -15,6 +15,7 @@ use lessons::exercises::Exercise;
 use lessons::labs::Lab;
 
 use crate::repo::Repo;
+use crate::source::read_source;
 
 /// File contents, keyed by path relative to the repository root.
 type Files = BTreeMap<PathBuf, String>;
@@ -32,6 +33,16 @@ impl Repo {
         files.insert(lab.solution.join("tests/score.rs"), score);
         files.insert(lab.suite().join("catalog.json"), self.catalog(lab)?.to_json());
         Ok(files)
+    }
+
+    /// The path of the solution's `lib.rs`, and its text with an up-to-date table of exercises. Returns
+    /// `None` if it has no such table. The rest of the file is written by hand, so it is not among the
+    /// [generated files](Repo::generated_files), which a learner's commands overwrite.
+    pub fn solution_root(&self, lab: &Lab) -> Result<Option<(PathBuf, String)>> {
+        let path = lab.solution.join("src").join("lib.rs");
+        let text = read_source(&self.path(&path))?;
+        let updated = starter_comments::with_current_table(&text, lab, &self.exercises_and_task(lab)?);
+        Ok(updated.map(|text| (path, text)))
     }
 }
 

@@ -10,6 +10,9 @@ use super::Problems;
 /// The time estimates of the exercises, from which each chapter's total is calculated.
 const TIMES: &str = "book/src/times.toml";
 
+/// The line that opens a chapter's table of extras.
+const EXTRAS_TABLE: &str = "<div class=\"extras\">";
+
 /// The estimated minutes for each exercise.
 pub(crate) fn minutes(repo: &Repo) -> Result<toml::Table> {
     let times: toml::Table = lessons::read_toml(&repo.path(TIMES))?;
@@ -37,12 +40,14 @@ fn mismatch(text: &str, exercise: &Exercise, priority: Priority) -> Option<Strin
     let kind = if *core { "core" } else { "extra" };
     let recommended = if priority == Priority::Recommended { ", recommended" } else { "" };
     let find = |start: String| text.lines().zip(1..).find(|(line, _)| line.starts_with(&start));
-    let (found, expected) = match find(format!("| **{id} ")) {
-        Some(row) if !core => (Some(row), format!("| **{id} · {title}** ({points} points{recommended})")),
-        _ => (
-            find(format!("> **Exercise {id} ")),
-            format!("> **Exercise {id} · {title}** ({kind}, {points} points{recommended})"),
-        ),
+    let found_box = find(format!("> **Exercise {id} "));
+    let found_row = find(format!("| **{id} "));
+    // An extra that the chapter lacks belongs in its table of extras, if there is one.
+    let is_row = !core && (found_row.is_some() || (found_box.is_none() && text.contains(EXTRAS_TABLE)));
+    let (found, expected) = if is_row {
+        (found_row, format!("| **{id} · {title}** ({points} points{recommended})"))
+    } else {
+        (found_box, format!("> **Exercise {id} · {title}** ({kind}, {points} points{recommended})"))
     };
     match found {
         Some((line, _)) if line.starts_with(&expected) => None,
@@ -92,6 +97,8 @@ mod tests {
         assert_eq!(mismatch(row, &extra, Priority::Extra), None);
         let problem = mismatch(&row.replace("12", "14"), &extra, Priority::Extra);
         assert!(problem.is_some_and(|why| why.starts_with("line 1 ")));
+        let problem = mismatch(EXTRAS_TABLE, &extra, Priority::Extra);
+        assert_eq!(problem.as_deref(), Some("a line should begin with `| **2.2 · Reading** (12 points)`"));
         assert!(mismatch(row, &Exercise { core: true, ..extra }, Priority::Core).is_some());
     }
 

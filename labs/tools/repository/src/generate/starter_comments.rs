@@ -1,5 +1,5 @@
 //! The generated comments that guide a learner through a starter: the route in `lib.rs`, and a note in each
-//! function.
+//! function. The solution's `lib.rs` gets the route's table of exercises too.
 
 use std::fmt::Write;
 use std::path::Path;
@@ -11,29 +11,43 @@ use lessons::labs::Lab;
 
 use crate::repo::Repo;
 
+/// The header cell by which a table of exercises is recognised.
+const TABLE_HEADER: &str = "| exercise |";
+
 /// Puts the route into a crate's documentation. It replaces the solution's table of exercises, or else goes
 /// before the first heading.
 pub(crate) fn with_route(text: &str, lab: &Lab, exercises: &[Exercise]) -> String {
+    replace_table(text, &route(lab, exercises))
+}
+
+/// Brings the table of exercises in a solution's documentation up to date. Returns `None` if it has none.
+pub(crate) fn with_current_table(text: &str, lab: &Lab, exercises: &[Exercise]) -> Option<String> {
+    text.contains(TABLE_HEADER).then(|| replace_table(text, &exercise_table(lab, exercises)))
+}
+
+/// Replaces the table of exercises in a crate's documentation with `markdown`. If there is no such table,
+/// `markdown` goes before the first heading.
+fn replace_table(text: &str, markdown: &str) -> String {
     const BREAK: &str = "//!\n";
     let docs = text.split_inclusive('\n').take_while(|line| line.starts_with("//!"));
     let (docs, code) = text.split_at(docs.map(str::len).sum());
     let mut paragraphs: Vec<&str> = docs.split_terminator(BREAK).collect();
-    let route: String = route(lab, exercises)
+    let comment: String = markdown
         .lines()
         .map(|line| if line.is_empty() { BREAK.to_string() } else { format!("//! {line}\n") })
         .collect();
-    match paragraphs.iter().position(|paragraph| paragraph.contains("| exercise |")) {
-        Some(table) => paragraphs[table] = &route,
+    match paragraphs.iter().position(|paragraph| paragraph.contains(TABLE_HEADER)) {
+        Some(table) => paragraphs[table] = &comment,
         None => {
             let heading = paragraphs.iter().position(|paragraph| paragraph.starts_with("//! # "));
-            paragraphs.insert(heading.unwrap_or(paragraphs.len()), &route);
+            paragraphs.insert(heading.unwrap_or(paragraphs.len()), &comment);
         }
     }
     paragraphs.join(BREAK) + code
 }
 
-/// The exercises in the suggested order, and the folder of their tests, as Markdown.
-fn route(lab: &Lab, exercises: &[Exercise]) -> String {
+/// The exercises in the suggested order, as a Markdown table.
+fn exercise_table(lab: &Lab, exercises: &[Exercise]) -> String {
     let mut exercises = Vec::from_iter(exercises);
     exercises.sort_by_key(|exercise| exercise.priority());
     let mut rows = vec![["exercise", "kind", "file", "subject"].map(String::from)];
@@ -48,6 +62,11 @@ fn route(lab: &Lab, exercises: &[Exercise]) -> String {
         };
         rows.push([exercise.id.to_string(), kind.into(), file, exercise.title.clone()]);
     }
+    table(rows)
+}
+
+/// The table of exercises, after a paragraph on how to work through it and where the tests are.
+fn route(lab: &Lab, exercises: &[Exercise]) -> String {
     let advice = match lab.has_programs() {
         true => "One program is enough to pass the lab.",
         false => "Work from the top. The core exercises are enough to pass the lab.",
@@ -57,7 +76,7 @@ fn route(lab: &Lab, exercises: &[Exercise]) -> String {
          `cargo test -p {}` runs the tests, which are in `{}/` at the root of the repository.\n\n{}",
         lab.package(),
         files::slashes(&lab.suite()),
-        table(rows)
+        exercise_table(lab, exercises)
     )
 }
 
@@ -160,6 +179,25 @@ mod a;
             let solution = format!("//! Docs.\n//!\n{table}//! # Heading\n\nmod a;\n");
             assert_eq!(with_route(&solution, &lab, &exercises), expected);
         }
+    }
+
+    #[test]
+    fn a_solutions_table_gets_a_new_exercise() {
+        let lab = Lab::default();
+        let exercises = [exercise("0.1", true), exercise("0.2", false)];
+        let stale = "//! Docs.\n//!\n//! | exercise |\n//! |---|\n//! | 0.1 |\n\nmod a;\n";
+        let expected = "\
+//! Docs.
+//!
+//! | exercise | kind  | file   | subject |
+//! | -------- | ----- | ------ | ------- |
+//! | 0.1      | core  | `a.rs` | Title   |
+//! | 0.2      | extra | `a.rs` | Title   |
+
+mod a;
+";
+        assert_eq!(with_current_table(stale, &lab, &exercises).as_deref(), Some(expected));
+        assert_eq!(with_current_table("//! Docs.\n\nmod a;\n", &lab, &exercises), None);
     }
 
     #[test]
