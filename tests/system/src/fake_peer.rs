@@ -46,7 +46,7 @@ impl FakePeer {
         inbound.set_nonblocking(false).expect("an option that is always there");
         inbound.set_read_timeout(Some(wait::TIMEOUT)).expect("a timeout");
         let greeting = read_packet(&mut inbound).expect("a first word");
-        assert_eq!(greeting[12..14], [0, Kind::Meet as u8], "it asks to be taken in");
+        assert_eq!(greeting[12..14], [0, Kind::Meet as u8], "the first packet is a MEET");
         let pong = peer.packet(|header, out| encode::beat(out, Kind::Pong, header, [], &[]));
         inbound.write_all(&pong).expect("the node listens");
         peer.inbound = Some(inbound);

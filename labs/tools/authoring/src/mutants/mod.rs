@@ -3,8 +3,9 @@
 //! A mutant is a reference answer with one small change, which a learner could make too. Its exercise must
 //! fail, or else the mutant must be [listed](survivors) as a correct answer.
 //!
-//! Each mutant is an [alternative body](crate::suite_runner) of a function, so the [small_exercises]
-//! exercises of a lab share one build, and a design or a program needs one as a [designs_and_programs].
+//! Each mutant is an [alternative body](crate::suite_runner) of a function, which is selected at run time. So
+//! the mutants of a lab's [small exercises](small_exercises) share one build, and each
+//! [design or program](designs_and_programs) needs one build for all of its mutants.
 
 mod deletions;
 mod design;

@@ -1,8 +1,7 @@
 //! Finds the statements of a body.
 //!
-//! The reference answers are formatted by rustfmt, so indentation shows where a statement ends. A Rust parser
-//! would lengthen every learner's first build of this program. Mutants that break the code are dropped when
-//! they fail to compile.
+//! The reference answers are formatted by rustfmt, so indentation shows where a statement ends, and no Rust
+//! parser is needed. If a wrong guess breaks the code, that mutant fails to compile and is dropped.
 
 /// The lines of a body, without comments and empty lines.
 pub(super) fn code_lines(lines: &[&str]) -> Vec<String> {

@@ -48,8 +48,10 @@ impl Drop for Tool {
 }
 
 impl Testbed<'_> {
-    /// Starts `ha-cli`, with a log of this name beside those of the nodes. That log gets all its output,
-    /// unless the caller counts the lines for its pulse, and so needs pipes.
+    /// Starts `ha-cli`, and writes its output to the file `log`, beside the logs of the nodes.
+    ///
+    /// With [`Pulse::Counter`], only standard error goes to that file. Standard input and output are then
+    /// pipes, because the caller reads the output itself and counts its lines to show progress.
     pub(crate) fn start_tool(
         &self,
         mut command: Command,

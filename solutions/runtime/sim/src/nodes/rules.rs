@@ -17,7 +17,7 @@ pub const ONE_DATA_SET: Rule = "at one position in a history there is one data s
 /// Holds within one process.
 pub const OFFSET_GROWS: Rule = "without a full synchronisation, a node's offset never goes back";
 /// The replication log ends at the node's offset.
-pub const LOG_IS_CURRENT: Rule = "a log ends where its node stands";
+pub const LOG_IS_CURRENT: Rule = "a log ends at its node's replication offset";
 /// The replication log is not trimmed too early.
 pub const LOG_COVERS_BACKLOG: Rule = "a log keeps the last repl-backlog-size bytes";
 /// The replication log is not trimmed too late.

@@ -24,12 +24,12 @@ fn cluster_meet_adds_the_peer_and_the_nodes_in_its_gossip() {
     node.ok("CLUSTER MEET 10.0.0.7 7000 17007");
     node.pass(100);
     let link = node.connected_to("10.0.0.7:17007");
-    assert_eq!(node.sent(link).kinds(), [Kind::Meet], "it asks to be taken in");
+    assert_eq!(node.sent(link).kinds(), [Kind::Meet], "the first packet is a MEET");
     // The pong carries the peer's real ID, and gossip about a third node.
     node.recv(link, &fake_packets::pong(peer).gossip(third, "10.0.0.9"));
     let nodes = node.nodes();
     assert!(nodes[&peer].starts_with("10.0.0.7:7000@17007 master -"), "{nodes:?}");
-    assert!(!nodes.contains_key(&third), "whoever has just told its name is believed from the next word on");
+    assert!(!nodes.contains_key(&third), "the gossip in the pong that ends a handshake is ignored");
     node.recv(link, &fake_packets::pong(peer).gossip(third, "10.0.0.9"));
     assert!(node.nodes()[&third].starts_with("10.0.0.9:7100@17100 master -"));
     // The third node is already a member, so it gets a PING instead of a MEET.
