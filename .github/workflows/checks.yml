@@ -28,7 +28,7 @@ jobs:
         # The other three have already checked the commit that a night runs on.
         part: >-
           ${{ fromJSON((github.event_name == 'schedule' || github.event_name == 'workflow_dispatch')
-          && '["nightly-node", "nightly-seeds", "nightly-suites", "nightly-drills", "nightly-releases",
+          && '["nightly-node", "nightly-seeds", "nightly-suites", "nightly-drills", "nightly-programs",
           "nightly-sessions", "nightly-shells", "nightly-platforms", "nightly-deployment", "nightly-pages", "nightly-rust"]'
           || '["lints", "tests", "book"]') }}
     runs-on: ubuntu-latest
@@ -72,7 +72,7 @@ jobs:
 
   # On the systems that most readers have, with the Rust that they install.
   reader:
-    # Remove this line once the job has passed on both systems.
+    # Neither system has been tested, so a failure here must not fail the run.
     continue-on-error: true
     strategy:
       fail-fast: false
