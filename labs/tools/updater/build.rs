@@ -6,7 +6,7 @@ use std::path::Path;
 
 #[cfg(feature = "packed")]
 #[path = "src/file_tree.rs"]
-#[allow(dead_code, unreachable_pub, reason = "the library unpacks with it")]
+#[allow(dead_code, reason = "the library unpacks with it")]
 mod file_tree;
 
 fn main() {

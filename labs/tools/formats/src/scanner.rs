@@ -119,7 +119,7 @@ pub fn function(line: &str) -> Option<&str> {
 }
 
 /// The identifiers, literals and punctuation marks of a source file, each with its byte range.
-pub fn words(text: &str) -> Vec<(std::ops::Range<usize>, &str)> {
+pub(crate) fn words(text: &str) -> Vec<(std::ops::Range<usize>, &str)> {
     let is_identifier = |ch: char| ch.is_alphanumeric() || ch == '_';
     let (mut words, mut start) = (Vec::new(), 0);
     while start < text.len() {

@@ -14,13 +14,13 @@ use formats::scanner::{Code, function};
 
 /// A source file with folded regions: each region is reduced to its opening marker.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Parts {
+pub(crate) struct Parts {
     /// The code around the regions.
-    pub folded: String,
+    pub(crate) folded: String,
     /// The text between each region's markers, including line endings.
-    pub answers: BTreeMap<String, String>,
+    pub(crate) answers: BTreeMap<String, String>,
     /// The regions that could not be found.
-    pub lost: Vec<String>,
+    pub(crate) lost: Vec<String>,
 }
 
 /// A region's byte range, including its markers, and its body.
@@ -34,7 +34,7 @@ struct Found {
 }
 
 /// Splits a learner's source file. `starter` is the file's original text.
-pub fn split_answers(path: &Path, text: &str, starter: &str) -> Result<Parts> {
+pub(crate) fn split_answers(path: &Path, text: &str, starter: &str) -> Result<Parts> {
     let (code, lines) = (Code::of(text), Lines::of(text));
     let markers = markers(&code, &lines);
     let mut found: Vec<Found> = Vec::new();
@@ -162,7 +162,7 @@ fn folded(lines: &Lines<'_>, markers: &BTreeMap<usize, Marker>, found: &[Found])
 }
 
 /// Unfolds each region with the text from `body`. Fails if an expected region is not there exactly once.
-pub fn unfold(folded: &str, expected: &[Region], body: impl Fn(&Region) -> String) -> Result<String> {
+pub(crate) fn unfold(folded: &str, expected: &[Region], body: impl Fn(&Region) -> String) -> Result<String> {
     let mut out = String::new();
     let misplaced = |name: &str| format!("the region {name} is missing or duplicated");
     let mut left: Vec<&Region> = expected.iter().collect();
@@ -178,14 +178,6 @@ pub fn unfold(folded: &str, expected: &[Region], body: impl Fn(&Region) -> Strin
     left.first().map_or(Ok(out), |region| Err(anyhow!(misplaced(&region.name()))))
 }
 
-/// Fills a starter's regions with answers. Unanswered regions are left unchanged.
-pub fn filled(path: &Path, starter: &str, answers: &BTreeMap<String, String>) -> Result<String> {
-    let given = split_answers(path, starter, starter)?;
-    let body =
-        |region: &Region| answers.get(&region.name()).unwrap_or(&given.answers[&region.name()]).clone();
-    unfold(&given.folded, &region::parse(path, starter)?, body).with_context(|| path.display().to_string())
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -195,7 +187,7 @@ use a::B;
 
 impl X {
     /// Documented.
-    pub fn one(&self) -> u8 {
+    pub(crate) fn one(&self) -> u8 {
         // <exercise 0.1>
         todo!(\"lab 0.1\")
         // </exercise>
@@ -203,7 +195,7 @@ impl X {
 }
 
 impl Y {
-    pub fn one(&self) -> u8 {
+    pub(crate) fn one(&self) -> u8 {
         // <exercise 0.2 y>
         todo!(\"lab 0.2\")
         // </exercise>
@@ -254,7 +246,7 @@ impl Y {
 
     #[test]
     fn missing_regions_are_reported() {
-        let parts = parts("use a::B;\n\nimpl Y {\n    pub fn one(&self) -> u8 {\n");
+        let parts = parts("use a::B;\n\nimpl Y {\n    pub(crate) fn one(&self) -> u8 {\n");
         assert_eq!(parts.lost, ["0.1", "0.2 y"]);
         assert!(parts.answers.is_empty());
     }

@@ -17,7 +17,7 @@ const SUMS: &str = "sums";
 
 /// The original state of a learner's copy.
 #[derive(Clone, Debug, Default)]
-pub struct Base {
+pub(crate) struct Base {
     /// A description for messages: "the release in this folder".
     pub(crate) name: String,
     pub(crate) sums: BTreeMap<PathBuf, String>,
@@ -34,7 +34,7 @@ pub(crate) fn release_number(manifest: &str) -> Result<i64> {
 
 impl FileTree {
     /// A file's text, or `None` if there is no such file.
-    pub fn text(&self, path: impl AsRef<Path>) -> Option<String> {
+    pub(crate) fn text(&self, path: impl AsRef<Path>) -> Option<String> {
         self.0.get(path.as_ref()).map(|file| text::decode(&file.bytes))
     }
 
@@ -45,7 +45,7 @@ impl FileTree {
 
 impl File {
     /// A file that is not executable.
-    pub fn text(text: String) -> File {
+    pub(crate) fn text(text: String) -> File {
         File { bytes: text.into_bytes(), executable: false }
     }
 }
@@ -59,7 +59,7 @@ pub(crate) fn checksum(bytes: &[u8]) -> String {
 }
 
 /// Whether learners edit this file: a lab's source or manifest.
-pub fn is_learners(path: &Path) -> bool {
+pub(crate) fn is_learners(path: &Path) -> bool {
     let parts: Vec<_> = path.iter().map(|part| part.to_string_lossy()).collect();
     match &parts[..] {
         [labs, lab, rest @ ..] if labs == "labs" && lab.starts_with("lab-") => match rest {
@@ -73,7 +73,7 @@ pub fn is_learners(path: &Path) -> bool {
 
 impl Base {
     /// Creates a base from all files of a commit.
-    pub fn of_tree(name: String, tree: &FileTree) -> Base {
+    pub(crate) fn of_tree(name: String, tree: &FileTree) -> Base {
         let sums = tree.0.iter().map(|(path, file)| (path.clone(), checksum(&file.bytes))).collect();
         let texts = tree.0.iter().filter(|(path, _)| is_learners(path) || *path == Path::new(MANIFEST));
         Base { name, sums, texts: FileTree(texts.map(|(path, file)| (path.clone(), file.clone())).collect()) }

@@ -12,20 +12,16 @@ use formats::files;
 use lessons::text;
 use repository::BACKUP_FOLDER;
 
-use crate::base::{Base, MANIFEST, checksum, is_learners, release_number};
+use crate::base::{Base, MANIFEST, release_number};
 use crate::file_tree::{File, FileTree};
 use crate::git::Git;
 use crate::newest_release::Release;
-use crate::plan::{Read, is_changed};
+use crate::plan::Read;
 
 /// The record of the release that `new` or `update` has last written.
-pub const RECORD: &str = "progress-backup/release.tar.gz";
+const RECORD: &str = "progress-backup/release.tar.gz";
 /// The record of a handout. Git ignores `progress-backup`, but this file must reach a class through git.
 pub(crate) const HANDOUT_RECORD: &str = "handout-release.tar.gz";
-/// The record of the release that `cargo run -p upgrade` converts. Its handouts have no record of their own.
-pub const RECORD_BEFORE_UPGRADE: &str = "tests/releases/6d679579/starters.tar.gz";
-/// How many files outside of the labs may differ from that record. The previous release differs in hundreds.
-const MAX_EDITED_FILES: usize = 20;
 
 /// Records that the copy in `root` is now based on this release.
 pub(crate) fn store(root: &Path, release: &FileTree) -> Result<()> {
@@ -64,9 +60,6 @@ pub(crate) fn find(root: &Path, git: Option<&Git>, release: &Release, read: Read
     if let Some(base) = records.into_iter().filter_map(unpack).find(|base| fits(&base.texts)) {
         return Ok(base);
     }
-    if let Some(base) = before_upgrade(&release.tree, read).filter(|_| number == 0) {
-        return Ok(base);
-    }
     let cause = if is_undone {
         "an update of this folder was undone, so its files are older than its history. Restore that update, for \
          example with `git revert` of the commit that undid it, and update again"
@@ -85,17 +78,4 @@ fn with_originals(mut base: Base, mut tree: FileTree, read: Read<'_>) -> Base {
     tree.0.retain(|path, file| read(path).as_ref() != Some(&file.bytes));
     base.texts.0.extend(tree.0);
     base
-}
-
-/// The base in [`RECORD_BEFORE_UPGRADE`], if the copy has that release's files.
-fn before_upgrade(release: &FileTree, read: Read<'_>) -> Option<Base> {
-    let record = release.0.get(Path::new(RECORD_BEFORE_UPGRADE))?;
-    let base = Base::of_record("the release 6d679579", &record.bytes).ok()?;
-    let (mut same, mut edited) = (0, 0);
-    for (path, sum) in &base.sums {
-        let Some(bytes) = read(path) else { continue };
-        same += usize::from(checksum(&bytes) == *sum);
-        edited += usize::from(!is_learners(path) && is_changed(path, &bytes, &base, true));
-    }
-    (same > base.sums.len() / 2 && edited <= MAX_EDITED_FILES).then_some(base)
 }

@@ -21,7 +21,7 @@ pub(crate) fn tree() -> Result<Option<FileTree>> {
 }
 
 /// The files of this repository, with every lab reset to its starter.
-pub fn around(repo: &Repo) -> Result<FileTree> {
+pub(crate) fn around(repo: &Repo) -> Result<FileTree> {
     let mut tree = FileTree::of_folder(&repo.root)?;
     for lab in &repo.labs {
         // Helper modules and spare copies are the learner's work too.

@@ -14,16 +14,16 @@ use flate2::write::GzEncoder;
 
 /// A file's contents, and whether it is executable.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct File {
+pub(crate) struct File {
     /// The contents.
-    pub bytes: Vec<u8>,
+    pub(crate) bytes: Vec<u8>,
     /// Whether it is a script that can be run.
-    pub executable: bool,
+    pub(crate) executable: bool,
 }
 
 /// Files, keyed by path relative to the repository root.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct FileTree(pub BTreeMap<PathBuf, File>);
+pub(crate) struct FileTree(pub(crate) BTreeMap<PathBuf, File>);
 
 /// The binary file that the macOS Finder writes into the folders that it shows.
 const FINDER_FILE: &str = ".DS_Store";
@@ -42,7 +42,7 @@ pub(crate) fn is_empty_folder(folder: &Path) -> bool {
 
 impl FileTree {
     /// The files below a folder.
-    pub fn of_folder(root: &Path) -> Result<FileTree> {
+    pub(crate) fn of_folder(root: &Path) -> Result<FileTree> {
         let mut tree = FileTree::default();
         let mut left = vec![PathBuf::new()];
         while let Some(next) = left.pop() {
@@ -83,12 +83,12 @@ impl FileTree {
     }
 
     /// The files of a compressed archive.
-    pub fn unpacked(archive: &[u8]) -> Result<FileTree> {
+    pub(crate) fn unpacked(archive: &[u8]) -> Result<FileTree> {
         FileTree::of_tar(GzDecoder::new(archive))
     }
 
     /// Packs the files into a compressed archive. The result is reproducible.
-    pub fn packed(&self) -> Result<Vec<u8>> {
+    pub(crate) fn packed(&self) -> Result<Vec<u8>> {
         let context = || "cannot pack a release";
         let mut archive = tar::Builder::new(GzEncoder::new(Vec::new(), Compression::best()));
         for (path, file) in &self.0 {
@@ -101,21 +101,14 @@ impl FileTree {
     }
 
     /// Writes all files below a folder.
-    pub fn write(&self, root: &Path) -> Result<()> {
+    pub(crate) fn write(&self, root: &Path) -> Result<()> {
         self.0.iter().try_for_each(|(path, file)| file.write(&root.join(path)))
-    }
-
-    /// Writes only the files that differ, so that cargo does not rebuild the others.
-    pub fn write_changes(&self, root: &Path) -> Result<()> {
-        let differs = |path: &Path, file: &File| fs::read(root.join(path)).ok().as_ref() != Some(&file.bytes);
-        let mut changed = self.0.iter().filter(|(path, file)| differs(path, file));
-        changed.try_for_each(|(path, file)| file.write(&root.join(path)))
     }
 }
 
 impl File {
     /// Writes the file, and creates its folder.
-    pub fn write(&self, path: &Path) -> Result<()> {
+    pub(crate) fn write(&self, path: &Path) -> Result<()> {
         let context = || format!("cannot write {}", path.display());
         if let Some(parent) = path.parent() {
             fs::create_dir_all(parent).with_context(context)?;

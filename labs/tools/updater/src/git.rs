@@ -24,13 +24,13 @@ const SETTINGS: [&str; 6] = [
 ];
 
 /// A git clone whose root is the workbook's root.
-pub struct Git {
+pub(crate) struct Git {
     root: PathBuf,
 }
 
 impl Git {
     /// Returns `None` if git is unusable, or if `root` is only a subfolder of a repository.
-    pub fn of(root: &Path) -> Option<Git> {
+    pub(crate) fn of(root: &Path) -> Option<Git> {
         let git = Git { root: root.to_path_buf() };
         let prefix = git.output_of(&["rev-parse", "--show-prefix"]).ok()?;
         prefix.is_empty().then_some(git)
@@ -127,7 +127,7 @@ impl Git {
     }
 
     /// All files of a commit or a tree.
-    pub fn tree(&self, commit: &str) -> Result<FileTree> {
+    pub(crate) fn tree(&self, commit: &str) -> Result<FileTree> {
         FileTree::of_tar(&run(&mut self.command(&["archive", "--format=tar", commit]))?[..])
     }
 }

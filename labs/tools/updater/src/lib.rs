@@ -5,19 +5,19 @@
 //! files and writes the new ones. No old file is changed before all new files are on disk, and the next
 //! update finishes an interrupted one.
 
-pub mod answers;
+mod answers;
 mod backups;
-pub mod base;
+mod base;
 mod base_release;
 mod changelog;
-pub mod embedded_release;
-pub mod file_tree;
+mod embedded_release;
+mod file_tree;
 pub mod git;
 mod handout;
 mod merge;
 mod new;
 mod newest_release;
-pub mod plan;
+mod plan;
 pub mod sealing;
 #[cfg(test)]
 mod tests;
@@ -32,13 +32,15 @@ use terminal::say;
 
 use self::backups::Backup;
 use self::base::Base;
-pub use self::base_release::{RECORD, RECORD_BEFORE_UPGRADE};
 use self::file_tree::FileTree;
 use self::git::{Git, HistoryUpdate};
 pub use self::handout::Handout;
 pub use self::new::new;
 use self::newest_release::{Release, newest};
 use self::plan::Plan;
+
+/// The number of the oldest release whose answers fit the present starters.
+const OLDEST_RELEASE: i64 = 1;
 
 /// Rebuilds the programs that were built from the old files.
 type Rebuild = fn(&Repo) -> Result<()>;
@@ -60,7 +62,14 @@ fn update_to(repo: &Repo, git: Option<&Git>, release: &Release, check: bool, reb
         Some((copies, _)) => copies.read(path),
         None => std::fs::read(repo.path(path)).ok(),
     };
-    if release.tree.release_number()? < base_release::number_of_copy(&read)? {
+    let number = base_release::number_of_copy(&read)?;
+    ensure!(
+        number >= OLDEST_RELEASE,
+        "this copy is older than release e6ff0819, which renamed much of the starters, and only that release \
+         can convert your answers. Update to it first, with the commands at the top of CHANGELOG.md in the \
+         workbook's repository. Nothing was changed"
+    );
+    if release.tree.release_number()? < number {
         ensure!(unfinished.is_none(), "an interrupted update needs a newer release. {}", release.up_to_date);
         say!("  This copy is newer than the release that was found, so nothing was changed.");
         say!("  {}", release.up_to_date);

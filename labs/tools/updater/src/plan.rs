@@ -19,19 +19,19 @@ pub(crate) type Read<'r> = &'r dyn Fn(&Path) -> Option<Vec<u8>>;
 
 /// An update, ready to be written.
 #[derive(Debug, Default)]
-pub struct Plan {
+pub(crate) struct Plan {
     /// Files that change or are new.
-    pub write: FileTree,
+    pub(crate) write: FileTree,
     /// Files that the release no longer has.
-    pub remove: Vec<PathBuf>,
+    pub(crate) remove: Vec<PathBuf>,
     /// Files with the learner's changes that will be overwritten or removed. They are backed up first.
-    pub keep: BTreeSet<PathBuf>,
+    pub(crate) keep: BTreeSet<PathBuf>,
     /// Files outside of the labs in which all of the learner's changes are preserved.
     pub(crate) preserved: Vec<PathBuf>,
     /// The number of answers carried over.
     pub(crate) answers: usize,
     /// Notes for the learner, one sentence each.
-    pub notes: Vec<String>,
+    pub(crate) notes: Vec<String>,
 }
 
 const REPLACED: &str = "is replaced by the release's version";
@@ -60,7 +60,7 @@ struct Source {
 }
 
 /// Plans the update of a copy from `base` to `release`.
-pub fn plan(release: &FileTree, base: &Base, is_handout: bool, read: Read<'_>) -> Result<Plan> {
+pub(crate) fn plan(release: &FileTree, base: &Base, is_handout: bool, read: Read<'_>) -> Result<Plan> {
     let mut plan = Plan::default();
     let mut answers: BTreeMap<String, Answer> = BTreeMap::new();
     let mut sources: BTreeMap<&Path, Source> = BTreeMap::new();
@@ -149,7 +149,7 @@ fn other_file(
 }
 
 /// Whether the learner has changed a file. In a handout, sealed files always differ from the release.
-pub(crate) fn is_changed(path: &Path, mine: &[u8], base: &Base, is_handout: bool) -> bool {
+fn is_changed(path: &Path, mine: &[u8], base: &Base, is_handout: bool) -> bool {
     base.sums.get(path).is_none_or(|released| *released != checksum(mine))
         && !(is_handout && is_sealed(path, base))
 }

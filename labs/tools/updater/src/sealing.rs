@@ -25,12 +25,8 @@ use crate::base_release::{HANDOUT_RECORD, write_record};
 use crate::file_tree::{FileTree, is_empty_folder};
 use crate::{Handout, handout};
 
-/// The answers with which the upgrade is tested.
-pub const ANSWERS: &str = "tests/releases/answers";
-
-/// What a handout omits: the CI scripts, which build every known mistake, and the answers to earlier
-/// releases.
-const LEFT_OUT: [&str; 3] = [".ci", ".github", ANSWERS];
+/// What a handout omits: the CI scripts, which build every known mistake.
+const LEFT_OUT: [&str; 2] = [".ci", ".github"];
 
 /// The dependency that opens the seals, in a solution's manifest.
 const SEAL: &str = "seal = { path = \"../../labs/tools/seal\" }\n";

@@ -41,7 +41,7 @@ impl World {
         let world = World { folder: tempfile::tempdir().expect("a temporary folder") };
         let remote = world.path("remote");
         for (path, text) in [
-            ("Cargo.toml", ""),
+            ("Cargo.toml", "[workspace.metadata]\nrelease = 1\n"),
             ("Cargo.lock", ""),
             ("README.md", "One\nTwo\nThree\n"),
             (".gitignore", "/target\n/progress.toml\n"),

@@ -1,3 +1,0 @@
-mod given_code;
-mod learners;
-mod renaming;
