@@ -94,24 +94,14 @@ const FURTHER_CALLS: u64 = 300_000;
 const FURTHER_UNSAFE: usize = 30;
 
 /// Runs the storms. `begin` is called with the seed before each run.
+///
+/// It is generic, so the code that plays a world is compiled only for the lab that judges it.
 pub fn judge<W: World>(launch: Launch<W::Task>, request: Request, begin: &mut dyn FnMut(u64)) -> Judgement {
-    W::judge(launch, request, begin)
+    with_runner::<W, _>(launch, |runner| award_stars(runner, request, begin))
 }
 
-/// Implements [`World::judge`]. It is generic, so it gets the optimisation level of the calling crate.
-pub(crate) fn play<W: World>(
-    launch: Launch<W::Task>,
-    request: Request,
-    begin: &mut dyn FnMut(u64),
-) -> Judgement {
-    let mut judgement = None;
-    with_runner::<W>(launch, &mut |runner| judgement = Some(award_stars(runner, request, begin)));
-    judgement.expect("the callback has run")
-}
-
-/// Calls `then` with the runner for this world and design. A learner's test shares this crate's optimised
-/// instance, because `then` is no type parameter.
-pub(crate) fn with_runner<W: World>(launch: Launch<W::Task>, then: &mut dyn FnMut(&Runner<'_>)) {
+/// Calls `then` with the runner for this world and design.
+pub(crate) fn with_runner<W: World, T>(launch: Launch<W::Task>, then: impl FnOnce(&Runner<'_>) -> T) -> T {
     let runner = Runner {
         figures: W::FIGURES,
         names: (0..W::MEMBERS).map(W::name).collect(),
@@ -141,7 +131,7 @@ pub(crate) fn with_runner<W: World>(launch: Launch<W::Task>, then: &mut dyn FnMu
             run::<W>(launch, seed, &schedule, until, trace)
         },
     };
-    then(&runner);
+    then(&runner)
 }
 
 pub(crate) fn untyped<R: Clone + 'static>(schedule: &[Timed<R>]) -> Vec<Timed<AnyRequest>> {

@@ -48,8 +48,7 @@ pub fn test<M: Member<Task: Judged>>(steps: impl FnOnce(&mut ScriptFor<M>)) {
     steps(&mut script);
     let Script { seed, schedule, shows_whole_run, .. } = script;
     let storm = Storm { seed, run_seed: seed, schedule: untyped(&schedule) };
-    let mut shown = Shown::empty(seed);
-    with_runner::<<M::Task as Judged>::World>(launch::<M>, &mut |runner| shown = runner.show(&storm, None));
+    let shown = with_runner::<<M::Task as Judged>::World, _>(launch::<M>, |runner| runner.show(&storm, None));
     let report = report(&shown, shows_whole_run);
     assert!(shown.violation.is_empty(), "{report}");
     // The test harness shows this with `--nocapture`.

@@ -3,11 +3,10 @@
 use std::fmt::Display;
 
 use core_types::{Broken, Millis, Rng};
-use design::{Id, Launch, Task};
+use design::{Id, Task};
 
-use crate::judge::play;
 use crate::targeted::harden;
-use crate::{Evidence, Figure, Judgement, Limits, Meter, Request, Small, Timed};
+use crate::{Evidence, Figure, Limits, Meter, Small, Timed};
 
 /// What a design can earn.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -180,12 +179,6 @@ pub trait World: Default {
 
     /// How this run arrived at the figure with this index. It is shown when a design is not lean.
     fn evidence(&self, figure: usize) -> Evidence;
-
-    /// Runs the storms. Override this method with the same body to compile it once in this optimised crate,
-    /// instead of with each change of a design. The storms then run three times as fast.
-    fn judge(launch: Launch<Self::Task>, request: Request, begin: &mut dyn FnMut(u64)) -> Judgement {
-        play::<Self>(launch, request, begin)
-    }
 }
 
 /// A member's outgoing link, which sends one message at a time.

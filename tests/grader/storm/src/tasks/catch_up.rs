@@ -3,16 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use core_types::{Millis, Rng};
+use design::Id;
 use design::catch_up::{CatchUp, Request, Write};
-use design::{Id, Launch};
 
 use crate::cost::{Evidence, Measured, Span};
 use crate::disruption::sort_by_time;
-use crate::judge::play;
 use crate::targeted::{fault, harden, isolate};
 use crate::{
-    Act, Context, Disruption, DisruptionMix, Figure, Judged, Judgement, Limits, Lost, Members, Meter, Small,
-    Timed, World,
+    Act, Context, Disruption, DisruptionMix, Figure, Judged, Limits, Lost, Members, Meter, Small, Timed,
+    World,
 };
 
 /// Three members, one of them the master. An operator sometimes promotes another member, and reconfigures the
@@ -316,10 +315,6 @@ impl World for Promotions {
         }
         Measured::Waits(self.quiet.took.clone())
             .with("the writes after the storm are timed; the slowest is shown")
-    }
-
-    fn judge(launch: Launch<CatchUp>, request: crate::Request, begin: &mut dyn FnMut(u64)) -> Judgement {
-        play::<Self>(launch, request, begin)
     }
 }
 

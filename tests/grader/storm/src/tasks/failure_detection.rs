@@ -2,16 +2,12 @@
 
 use core_types::{Millis, Rng};
 use design::failure_detection::{FailureDetection, MASTER, Master};
-use design::{Id, Launch, Task};
+use design::{Id, Task};
 
 use crate::cost::{Evidence, Measured, Span};
 use crate::disruption::sort_by_time;
-use crate::judge::play;
 use crate::targeted::fault;
-use crate::{
-    Act, Context, Disruption, Figure, Judged, Judgement, Limits, Lost, Members, Meter, Request, Small, Timed,
-    World,
-};
+use crate::{Act, Context, Disruption, Figure, Judged, Limits, Lost, Members, Meter, Small, Timed, World};
 
 /// This task has no requests.
 type Nothing = <FailureDetection as Task>::Request;
@@ -259,10 +255,6 @@ impl World for Watchers {
             finding += &format!("\nits real death was noticed after {took}; up to {IN_TIME} are allowed");
         }
         Measured::Report(span).with(finding)
-    }
-
-    fn judge(launch: Launch<FailureDetection>, request: Request, begin: &mut dyn FnMut(u64)) -> Judgement {
-        play::<Self>(launch, request, begin)
     }
 }
 

@@ -3,16 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use core_types::{Broken, Millis, Rng};
+use design::Id;
 use design::failure_gossip::{Dead, FailureGossip};
-use design::{Id, Launch};
 
 use crate::cost::{Evidence, Measured, Span};
 use crate::disruption::sort_by_time;
-use crate::judge::play;
 use crate::targeted::{fault, harden, isolate};
 use crate::{
-    Act, Context, Disruption, DisruptionMix, Figure, Judged, Judgement, Limits, Lost, Members, Meter,
-    Request, Small, Star, Timed, World,
+    Act, Context, Disruption, DisruptionMix, Figure, Judged, Limits, Lost, Members, Meter, Small, Star,
+    Timed, World,
 };
 
 /// A hundred nodes, some of which die in the storm. Each death has one witness, which is replaced if it dies.
@@ -216,10 +215,6 @@ impl World for Hundred {
         let mean = self.all_bytes * 1000 / end.0 / Self::MEMBERS as u64;
         Measured::Bytes(Span::new(Millis::ZERO, end).of(self.busiest))
             .with(format!("the average node sent {mean} bytes/s; the busiest was {name}, with"))
-    }
-
-    fn judge(launch: Launch<FailureGossip>, request: Request, begin: &mut dyn FnMut(u64)) -> Judgement {
-        play::<Self>(launch, request, begin)
     }
 }
 

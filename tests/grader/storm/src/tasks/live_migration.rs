@@ -3,16 +3,15 @@
 use std::collections::BTreeMap;
 
 use core_types::{Millis, Rng};
+use design::Id;
 use design::live_migration::{Answer, Client, KEYS, Key, LiveMigration, Request};
-use design::{Id, Launch};
 
 use crate::cost::{Evidence, Measured, Span};
 use crate::disruption::sort_by_time;
-use crate::judge::play;
 use crate::targeted::{fault, harden};
 use crate::{
-    Act, Context, Disruption, DisruptionMix, Figure, Judged, Judgement, Limits, Lost, Members, Meter, Small,
-    Timed, World,
+    Act, Context, Disruption, DisruptionMix, Figure, Judged, Limits, Lost, Members, Meter, Small, Timed,
+    World,
 };
 
 /// A slot moves from node 0 to node 1 during the storm, and to node 2 after it. Clients ask the old owner
@@ -369,13 +368,5 @@ impl World for Houses {
             finding,
             request: format!("{:?}", Request::Incr(client, key)),
         }
-    }
-
-    fn judge(
-        launch: Launch<LiveMigration>,
-        request: crate::Request,
-        begin: &mut dyn FnMut(u64),
-    ) -> Judgement {
-        play::<Self>(launch, request, begin)
     }
 }

@@ -4,16 +4,15 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use core_types::{Millis, Rng};
+use design::Id;
 use design::lossless_failover::{Answer, Client, Incr, LosslessFailover};
-use design::{Id, Launch};
 
 use crate::cost::{Evidence, Measured, Span};
 use crate::disruption::sort_by_time;
-use crate::judge::play;
 use crate::targeted::{fault, harden, isolate};
 use crate::{
-    Act, Context, Disruption, DisruptionMix, Figure, Judged, Judgement, Limits, Lost, Members, Meter,
-    Request, Small, Timed, World,
+    Act, Context, Disruption, DisruptionMix, Figure, Judged, Limits, Lost, Members, Meter, Small, Timed,
+    World,
 };
 
 /// Three replicas of one slot, and clients that buy tickets. After the storm, the owner is killed. After a
@@ -403,9 +402,5 @@ impl World for Copies {
         let (killed, served) = (outage.start, outage.end);
         Measured::Waits(vec![outage])
             .with(format!("the owner died at {killed}; all clients had tickets again at {served}"))
-    }
-
-    fn judge(launch: Launch<LosslessFailover>, request: Request, begin: &mut dyn FnMut(u64)) -> Judgement {
-        play::<Self>(launch, request, begin)
     }
 }

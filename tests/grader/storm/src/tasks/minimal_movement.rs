@@ -1,15 +1,14 @@
 //! Task 6: servers of different sizes join and leave, and each has its share of the keys.
 
 use core_types::{Millis, Rng};
+use design::Id;
 use design::minimal_movement::{KEYS, KeyPlacement, MinimalMovement, Server};
-use design::{Id, Launch};
 
 use crate::cost::{Evidence, Measured, Span};
-use crate::judge::play;
 use crate::targeted::{fault, isolate};
 use crate::{
-    Act, Context, Disruption, DisruptionMix, Figure, Judged, Judgement, Limits, Lost, Members, Meter,
-    Request, Small, Timed, World,
+    Act, Context, Disruption, DisruptionMix, Figure, Judged, Limits, Lost, Members, Meter, Small, Timed,
+    World,
 };
 
 /// Clients that learn of changes at different times. After the storm, they must agree after each change.
@@ -218,10 +217,6 @@ impl World for Clients {
             (worst, worst, self.quiet[worst].describe_load())
         };
         Measured::Reports(Span::new(at(first), at(last + 1)).of(0)).with(finding)
-    }
-
-    fn judge(launch: Launch<MinimalMovement>, request: Request, begin: &mut dyn FnMut(u64)) -> Judgement {
-        play::<Self>(launch, request, begin)
     }
 }
 

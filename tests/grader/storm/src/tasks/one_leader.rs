@@ -4,14 +4,12 @@ use std::collections::BTreeMap;
 
 use core_types::{Millis, Rng};
 use design::one_leader::{Leader, OneLeader};
-use design::{Id, Launch, Task};
+use design::{Id, Task};
 
 use crate::cost::{Evidence, Measured, Span};
-use crate::judge::play;
 use crate::targeted::{fault, harden, isolate};
 use crate::{
-    Context, Disruption, DisruptionMix, Figure, Judged, Judgement, Limits, Lost, Members, Meter, Request,
-    Small, Timed, World,
+    Context, Disruption, DisruptionMix, Figure, Judged, Limits, Lost, Members, Meter, Small, Timed, World,
 };
 
 /// This task has no requests.
@@ -260,10 +258,6 @@ impl World for Sentinels {
             _ => Measured::Messages(Span::new(killed.since(SETTLES), killed))
                 .with(format!("messages are counted in the first {SETTLES} after the storm")),
         }
-    }
-
-    fn judge(launch: Launch<OneLeader>, request: Request, begin: &mut dyn FnMut(u64)) -> Judgement {
-        play::<Self>(launch, request, begin)
     }
 }
 

@@ -1,16 +1,15 @@
 //! Task 1: after any network faults, the replica ends up with exactly its master's data.
 
 use core_types::{Millis, Rng};
+use design::Id;
 use design::replica_sync::{Data, MASTER, REPLICA, ReplicaSync, Request, Value};
-use design::{Id, Launch};
 
 use crate::cost::{Evidence, Measured, Span};
 use crate::disruption::sort_by_time;
-use crate::judge::play;
 use crate::targeted::{harden, isolate};
 use crate::{
-    Act, Context, Disruption, DisruptionMix, Figure, Judged, Judgement, Limits, Lost, Members, Meter, Small,
-    Timed, World,
+    Act, Context, Disruption, DisruptionMix, Figure, Judged, Limits, Lost, Members, Meter, Small, Timed,
+    World,
 };
 
 /// A master that never crashes, and a replica that sometimes does.
@@ -245,10 +244,6 @@ impl World for Pair {
             return Measured::Bytes(Span::new(Millis::ZERO, Self::STORM + Self::CALM)).with(finding);
         }
         Measured::Waits(self.took.clone()).with("the writes after the storm are timed; the slowest is shown")
-    }
-
-    fn judge(launch: Launch<ReplicaSync>, request: crate::Request, begin: &mut dyn FnMut(u64)) -> Judgement {
-        play::<Self>(launch, request, begin)
     }
 }
 

@@ -1,15 +1,14 @@
 //! Task 3: every replica gets all writes, although each node has bandwidth for only a few replicas.
 
 use core_types::{Millis, Rng};
+use design::Id;
 use design::thirty_replicas::{MASTER, ThirtyReplicas, Write};
-use design::{Id, Launch};
 
 use crate::cost::{Evidence, Measured, Span};
-use crate::judge::play;
 use crate::targeted::{fault, harden, isolate};
 use crate::{
-    Act, Context, Disruption, DisruptionMix, Figure, Judged, Judgement, Limits, Lost, Members, Meter,
-    Request, Small, Timed, World,
+    Act, Context, Disruption, DisruptionMix, Figure, Judged, Limits, Lost, Members, Meter, Small, Timed,
+    World,
 };
 
 /// A master and thirty replicas. After the storm, the replica that sends the most is killed.
@@ -236,10 +235,6 @@ impl World for Replicas {
         let name = Self::name(*by);
         Measured::Waits(vec![Span::new(*at, *last).ended_by(*report)])
             .with(format!("{write:?} was written at {at}; the last to get it was {name}, at {last}"))
-    }
-
-    fn judge(launch: Launch<ThirtyReplicas>, request: Request, begin: &mut dyn FnMut(u64)) -> Judgement {
-        play::<Self>(launch, request, begin)
     }
 }
 
