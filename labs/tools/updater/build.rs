@@ -21,7 +21,7 @@ fn main() {
         for path in files.0.keys() {
             println!("cargo::rerun-if-changed={}", root.join(path).display());
         }
-        fs::write(&archive, files.packed().expect("the workbook can be packed"))
+        fs::write(&archive, files.packed(flate2::Compression::best()).expect("the workbook can be packed"))
             .expect("the archive can be written");
     }
 }

@@ -1,4 +1,4 @@
-//! The waits between `git clone` and a result, for two commits of this repository.
+//! The waits between `git clone` and a result, for one or more commits of this repository.
 //!
 //! Each group of commands runs in a fresh clone, with the crates already fetched. CPU time includes all
 //! child processes, and is known only on Linux. It depends much less on other load than wall time does.
@@ -18,7 +18,7 @@ use tempfile::TempDir;
 #[derive(Args, Debug)]
 pub(crate) struct Options {
     /// The commits to measure, one after the other for each group.
-    #[arg(default_values = ["213ce8d", "HEAD"])]
+    #[arg(default_value = "HEAD")]
     commits: Vec<String>,
     /// The groups of commands.
     #[arg(long, value_delimiter = ',', default_value = "mdbook,labs,start,test")]

@@ -1,9 +1,11 @@
 //! The base of an update: the release that a copy was made from, and the record that stores it.
 
 use std::collections::BTreeMap;
+use std::io::BufRead;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
+use flate2::Compression;
 use formats::files;
 use lessons::text;
 use sha1::{Digest, Sha1};
@@ -52,9 +54,17 @@ impl File {
 
 /// A file's checksum. It ignores Windows line endings, which an editor or git may have added.
 pub(crate) fn checksum(bytes: &[u8]) -> String {
-    let is_left = |at: &usize| !bytes[*at..].starts_with(b"\r\n");
-    let unix = || Vec::from_iter((0..bytes.len()).filter(is_left).map(|at| bytes[at]));
-    let digest = if bytes.contains(&b'\r') { Sha1::digest(unix()) } else { Sha1::digest(bytes) };
+    let mut hasher = Sha1::new();
+    let mut unread = bytes;
+    while !unread.is_empty() {
+        let start = unread;
+        // This searches with the standard library's optimised code, also in an unoptimised build.
+        let length = unread.skip_until(b'\r').expect("a slice can be read");
+        let kept = if unread.starts_with(b"\n") { length - 1 } else { length };
+        hasher.update(&start[..kept]);
+    }
+
+    let digest = hasher.finalize();
     digest.iter().take(8).map(|byte| format!("{byte:02x}")).collect()
 }
 
@@ -84,7 +94,8 @@ impl Base {
         let mut record = self.texts.clone();
         let line = |(path, checksum): (&PathBuf, &String)| format!("{checksum} {}\n", files::slashes(path));
         record.0.insert(SUMS.into(), File::text(self.sums.iter().map(line).collect()));
-        record.packed()
+        // The learner waits for this, in an unoptimised program.
+        record.packed(Compression::fast())
     }
 
     pub(crate) fn of_record(name: &str, archive: &[u8]) -> Result<Base> {
@@ -95,5 +106,20 @@ impl Base {
             line.split_once(' ').map(|(checksum, path)| (PathBuf::from(path), checksum.to_owned()))
         };
         Ok(Base { name: name.into(), sums: text.lines().filter_map(pair).collect(), texts: record })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_checksum_ignores_only_the_carriage_returns_of_line_endings() {
+        // Records store these sums, so they must not change. This is the start of the SHA-1 of "a\nb\n".
+        assert_eq!(checksum(b"a\r\nb\r\n"), "05dec960e24d918b");
+        assert_eq!(checksum(b"a\nb\n"), "05dec960e24d918b");
+        for other in [&b"a\r\r\nb\n"[..], b"a\nb\n\r", b"\ra\nb\n"] {
+            assert_ne!(checksum(other), "05dec960e24d918b");
+        }
     }
 }

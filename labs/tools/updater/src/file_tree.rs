@@ -88,9 +88,9 @@ impl FileTree {
     }
 
     /// Packs the files into a compressed archive. The result is reproducible.
-    pub(crate) fn packed(&self) -> Result<Vec<u8>> {
+    pub(crate) fn packed(&self, compression: Compression) -> Result<Vec<u8>> {
         let context = || "cannot pack a release";
-        let mut archive = tar::Builder::new(GzEncoder::new(Vec::new(), Compression::best()));
+        let mut archive = tar::Builder::new(GzEncoder::new(Vec::new(), compression));
         for (path, file) in &self.0 {
             let mut header = tar::Header::new_gnu();
             header.set_size(file.bytes.len() as u64);

@@ -52,6 +52,7 @@ pub fn update(repo: &Repo, check: bool, rebuild: Rebuild) -> Result<()> {
         git.require_idle()?;
     }
     let _lock = if check { None } else { Some(backups::lock(repo)?) };
+    say!("  Looking for the newest release, and comparing its files with yours.");
     let release = newest(git.as_ref(), &repo.root, embedded_release::tree()?)?;
     update_to(repo, git.as_ref(), &release, check, rebuild)
 }
