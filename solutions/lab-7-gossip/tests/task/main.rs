@@ -78,3 +78,16 @@ fn alternative_designs_have_the_scores_and_costs_shown_in_the_book() {
         ],
     );
 }
+
+/// This task's storms are the longest, so the usual limit on calls would end them first.
+#[test]
+fn a_request_for_more_storms_runs_all_of_them() {
+    let request = storm::Request { seeds: 700, only: None, until: None };
+    let mut last_random = 0;
+    storm::judge::<Hundred>(launch::<Reference>, request, &mut |seed| {
+        if seed < storm::FIRST_TARGETED {
+            last_random = last_random.max(seed);
+        }
+    });
+    assert_eq!(last_random, 699);
+}

@@ -67,6 +67,16 @@ fn aimed_faults_find_bugs_that_the_other_storms_miss() {
 }
 
 #[test]
+fn an_aimed_crash_strikes_inside_a_request() {
+    loses_when_aimed::<Houses>(
+        "the first key is sent before its state is saved",
+        launch::<Wrong<FIRST_KEY_SAVED_LATE>>,
+        Safe,
+        "No key is lost or duplicated.",
+    );
+}
+
+#[test]
 fn long_storms_find_designs_that_forget_or_run_out() {
     let moved = "all keys are on node 1\nis switched off";
     loses_when_long::<Houses>(

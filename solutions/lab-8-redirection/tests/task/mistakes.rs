@@ -19,6 +19,7 @@ pub const ON_DEMAND: u8 = 10;
 pub const GIVES_UP: u8 = 11;
 pub const SKIPS_AHEAD: u8 = 12;
 pub const HASTY_RETRIES: u8 = 13;
+pub const FIRST_KEY_SAVED_LATE: u8 = 14;
 
 pub struct Process<const MISTAKE: u8> {
     slot: Slot,
@@ -150,6 +151,9 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
             io.save(&self.slot);
             return io.alarm(Millis(100));
         }
+        // The first key is sent while the node handles the operator's request.
+        let saves_late = MISTAKE == FIRST_KEY_SAVED_LATE
+            && self.slot.keys.iter().all(|state| matches!(state, KeyState::Here(_)));
         if !leaving && MISTAKE != ON_DEMAND {
             let limit = if MISTAKE == ALL_AT_ONCE { KEYS } else { 1 };
             let here = self.slot.keys.iter_mut().filter(|state| matches!(state, KeyState::Here(_)));
@@ -158,7 +162,7 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
                     *state = KeyState::Leaving(value);
                 }
             }
-            if MISTAKE != FORGETS_THAT_IT_LEFT {
+            if MISTAKE != FORGETS_THAT_IT_LEFT && !saves_late {
                 io.save(&self.slot);
             }
         }
@@ -177,6 +181,9 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
             keys.iter().for_each(|(key, _)| self.slot.keys[*key] = KeyState::Gone);
         }
         io.send(to, Message::Take(keys));
+        if saves_late {
+            io.save(&self.slot);
+        }
         io.alarm(Millis(if MISTAKE == HASTY_RETRIES { 1 } else { 100 }));
     }
 }

@@ -54,7 +54,7 @@ pub(crate) fn backtrace() -> bool {
 
 /// The number of storms in which a design is tested (`STORM_SEEDS`).
 pub(crate) fn storms() -> u64 {
-    number("STORM_SEEDS").unwrap_or(200)
+    number("STORM_SEEDS").unwrap_or(storm::DEFAULT_SEEDS)
 }
 
 /// How long one call to an answer may take (`SCORE_TIMEOUT_MS`).

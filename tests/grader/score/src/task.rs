@@ -125,7 +125,6 @@ fn verdict(shown: &Shown) -> Verdict {
         verdict.details.extend([
             format!("Nothing was left to happen: no member was called after {since},"),
             "and in the end no alarm was set and no message was in transit.".into(),
-            "An alarm fires only once, so each retry needs a new `io.alarm(…)`.".into(),
         ]);
     }
     verdict

@@ -9,13 +9,11 @@ use std::path::Path;
 use design::Launch;
 use serde_json::json;
 
-use crate::{AIMED, FIRST_TARGETED, Judgement, LONG, Request, Star, World, judge};
-
-/// The same number of storms as for a learner's answer.
-const SEEDS: u64 = 200;
+use crate::{AIMED, DEFAULT_SEEDS, FIRST_TARGETED, Judgement, LONG, Request, Star, World, judge};
 
 fn judged<W: World>(launch: Launch<W::Task>) -> Judgement {
-    let judgement = judge::<W>(launch, Request { seeds: SEEDS, only: None, until: None }, &mut |_| ());
+    let judgement =
+        judge::<W>(launch, Request { seeds: DEFAULT_SEEDS, only: None, until: None }, &mut |_| ());
     assert!(judgement.is_repeatable, "a known answer must be deterministic\n{}", verdict(&judgement));
     judgement
 }
@@ -43,7 +41,7 @@ pub fn earns<W: World>(name: &str, launch: Launch<W::Task>) {
 }
 
 fn replayed<W: World>(launch: Launch<W::Task>, seed: u64) -> Judgement {
-    judge::<W>(launch, Request { seeds: SEEDS, only: Some(seed), until: None }, &mut |_| ())
+    judge::<W>(launch, Request { seeds: DEFAULT_SEEDS, only: Some(seed), until: None }, &mut |_| ())
 }
 
 /// Asserts that a design with all stars keeps them in the replay of a storm of each kind. A learner runs such

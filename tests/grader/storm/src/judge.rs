@@ -1,5 +1,6 @@
 //! Runs a design in many storms, and awards up to three stars.
 
+use std::ops::Range;
 use std::rc::Rc;
 
 use core_types::{Broken, Millis, Rng};
@@ -78,6 +79,12 @@ pub struct Shown {
     pub test: Option<String>,
 }
 
+/// The number of random storms, unless the learner asks for another.
+pub const DEFAULT_SEEDS: u64 = 200;
+
+/// While none fails, at least this many storms of a kind are run, however many calls they take.
+const MIN_RUNS: u64 = 20;
+
 /// After this many member calls, no more random storms are run. This bounds the time taken by a design that
 /// sends too many messages.
 const ENOUGH_CALLS: u64 = 1_200_000;
@@ -143,7 +150,7 @@ fn award_stars(runner: &Runner<'_>, request: Request, begin: &mut dyn FnMut(u64)
         return Judgement::failed(runner.show(&runner.storm(seed, begin), Some(until)));
     }
     let seeds = request.only.map_or(0..request.seeds, |seed| seed..seed + 1);
-    let runs = runner.run_all(seeds, ENOUGH_CALLS, begin);
+    let runs = run_random(runner, seeds, begin);
     let Some((first, run)) = runs.first() else { return Judgement::failed(Shown::empty(0)) };
     let again = runner.run(first, begin);
     let changed = ((again.sum, again.calls) != (run.sum, run.calls)).then_some(first.seed);
@@ -151,15 +158,20 @@ fn award_stars(runner: &Runner<'_>, request: Request, begin: &mut dyn FnMut(u64)
     let is_safe = |runs: &[Played]| !runs.iter().any(|(_, run)| is_unsafe(&run.end));
     let goes_on = request.only.is_none() && is_safe(&runs);
     let count = if goes_on { runs.len() as u64 / RANDOM_PER_TARGETED } else { 0 };
-    let targeted =
-        runner.run_all(FIRST_TARGETED..FIRST_TARGETED + count, ENOUGH_CALLS / RANDOM_PER_TARGETED, begin);
+    let targeted = runner.run_all(
+        FIRST_TARGETED..FIRST_TARGETED + count,
+        ENOUGH_CALLS / RANDOM_PER_TARGETED,
+        MIN_RUNS,
+        begin,
+    );
     let calls: u64 = runs.iter().chain(&targeted).map(|(_, run)| run.calls).sum();
     let mut search = Search::new(runner.space);
     let effort = calls * runner.space.limits.effort / 100;
     let budget = if goes_on && is_safe(&targeted) { effort } else { 0 };
     let aimed = runner.search(&mut search, budget, ENOUGH_UNSAFE, begin);
     let count = if goes_on && is_safe(&targeted) && is_safe(&aimed) { runner.long_runs } else { 0 };
-    let long = runner.run_all(LONG.start..LONG.start + count, ENOUGH_CALLS / RANDOM_PER_TARGETED, begin);
+    let long =
+        runner.run_all(LONG.start..LONG.start + count, ENOUGH_CALLS / RANDOM_PER_TARGETED, MIN_RUNS, begin);
     let failing = |wanted: Option<Star>| {
         [&runs, &targeted, &aimed, &long].into_iter().flatten().find(|(_, run)| fails(&run.end, wanted))
     };
@@ -208,6 +220,14 @@ fn award_stars(runner: &Runner<'_>, request: Request, begin: &mut dyn FnMut(u64)
     }
 }
 
+/// Runs the random storms. A learner who asks for more than the default gets all of them, unless one fails.
+/// The score then says how many were run.
+fn run_random(runner: &Runner<'_>, seeds: Range<u64>, begin: &mut dyn FnMut(u64)) -> Vec<Played> {
+    let requested = seeds.end - seeds.start;
+    let min_runs = if requested > DEFAULT_SEEDS { requested } else { MIN_RUNS };
+    runner.run_all(seeds, ENOUGH_CALLS, min_runs, begin)
+}
+
 /// The indexes of the costs that exceed their budgets.
 fn over_budget(figures: &[(Figure, u64)]) -> Vec<usize> {
     (0..figures.len()).filter(|index| figures[*index].1 > figures[*index].0.most).collect()
@@ -229,7 +249,7 @@ fn costs_of_replay(
     if over.is_empty() {
         return (figures, over);
     }
-    let rejected = over_budget(&averages(runner.figures, &runner.run_all(0..seeds, ENOUGH_CALLS, begin)));
+    let rejected = over_budget(&averages(runner.figures, &run_random(runner, 0..seeds, begin)));
     over.retain(|index| rejected.contains(index));
     // In a replay that passes, a cost above its budget would look like an error.
     (if over.is_empty() { Vec::new() } else { figures }, over)

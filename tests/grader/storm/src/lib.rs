@@ -32,7 +32,7 @@ mod world;
 
 pub use cost::{Evidence, Measured, Span};
 pub use disruption::{Act, Disruption, Members, Timed};
-pub use judge::{Figure, Judgement, Request, Shown, judge};
+pub use judge::{DEFAULT_SEEDS, Figure, Judgement, Request, Shown, judge};
 pub use partial_score::Progress;
 pub use random_faults::DisruptionMix;
 pub use run::{End, Meter, Run, run};

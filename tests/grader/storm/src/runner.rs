@@ -15,9 +15,6 @@ use crate::search::{Search, Space};
 use crate::summary::{Facts, summary};
 use crate::{AIMED, Figure, Lost, Shown, Star, Timed};
 
-/// Unless a storm fails, at least this many are run, however many calls they take.
-const MIN_RUNS: usize = 20;
-
 /// How many runs are traced to estimate the parts of an average cost, and the calls after which fewer do.
 const SAMPLE: usize = 16;
 const SAMPLE_CALLS: u64 = 60_000;
@@ -83,23 +80,26 @@ impl Runner<'_> {
         search.next()
     }
 
-    /// Runs these seeds, or as many of them as fit into `enough_calls`.
+    /// Runs these seeds, or as many of them as fit into `enough_calls`. Unless a storm fails, it runs at
+    /// least `min_runs`, however many calls they take.
     pub(crate) fn run_all(
         &self,
         seeds: Range<u64>,
         enough_calls: u64,
+        min_runs: u64,
         begin: &mut dyn FnMut(u64),
     ) -> Vec<Played> {
         let mut runs: Vec<Played> = Vec::new();
         let mut calls = 0;
+        let mut has_failed = false;
         for seed in seeds {
-            let has_failed = || runs.iter().any(|(_, run)| run.end != End::Kept);
-            if calls > enough_calls && (runs.len() >= MIN_RUNS || has_failed()) {
+            if calls > enough_calls && (runs.len() as u64 >= min_runs || has_failed) {
                 break;
             }
             let storm = self.storm(seed, begin);
             let run = self.run(&storm, begin);
             calls += run.calls;
+            has_failed |= run.end != End::Kept;
             runs.push((storm, run));
         }
         runs

@@ -133,7 +133,8 @@ impl Plan {
         let crash = |at, member, steps| fault(at, Disruption::Crash { member, steps, after: TICK });
         match aim.event {
             Event::Nothing => {}
-            Event::CrashIn(_, gap) => plan.schedule.push(crash(at, member, gap.effects)),
+            // The call may handle a request of the same millisecond, so the crash must be armed before that.
+            Event::CrashIn(_, gap) => plan.schedule.insert(0, crash(at, member, gap.effects)),
             Event::CrashAfter => plan.schedule.push(crash(at + TICK, member, 0)),
             Event::PowerFailure => {
                 let members = self.faulty.among(self.space.members);
