@@ -22,7 +22,7 @@ fn main() -> std::process::ExitCode {
         reference: reference::suite(),
         task: Some(score::Task {
             judge: |request, begin| {
-                score::storm::judge::<score::storm::tasks::replica_sync::Pair>(
+                score::storm::judge::<score::storm::tasks::replica_sync::ReplicaSyncWorld>(
                     design::launch::<lab_1::task::Process>,
                     request,
                     begin,

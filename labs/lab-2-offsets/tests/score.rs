@@ -22,7 +22,7 @@ fn main() -> std::process::ExitCode {
         reference: reference::suite(),
         task: Some(score::Task {
             judge: |request, begin| {
-                score::storm::judge::<score::storm::tasks::catch_up::Promotions>(
+                score::storm::judge::<score::storm::tasks::catch_up::CatchUpWorld>(
                     design::launch::<lab_2::task::Process>,
                     request,
                     begin,

@@ -22,7 +22,7 @@ fn main() -> std::process::ExitCode {
         reference: reference::suite(),
         task: Some(score::Task {
             judge: |request, begin| {
-                score::storm::judge::<score::storm::tasks::failure_detection::Watchers>(
+                score::storm::judge::<score::storm::tasks::failure_detection::FailureDetectionWorld>(
                     design::launch::<lab_4::task::Process>,
                     request,
                     begin,

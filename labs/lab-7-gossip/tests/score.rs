@@ -22,7 +22,7 @@ fn main() -> std::process::ExitCode {
         reference: reference::suite(),
         task: Some(score::Task {
             judge: |request, begin| {
-                score::storm::judge::<score::storm::tasks::failure_gossip::Hundred>(
+                score::storm::judge::<score::storm::tasks::failure_gossip::FailureGossipWorld>(
                     design::launch::<lab_7::task::Process>,
                     request,
                     begin,

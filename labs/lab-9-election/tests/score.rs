@@ -22,7 +22,7 @@ fn main() -> std::process::ExitCode {
         reference: reference::suite(),
         task: Some(score::Task {
             judge: |request, begin| {
-                score::storm::judge::<score::storm::tasks::lossless_failover::Copies>(
+                score::storm::judge::<score::storm::tasks::lossless_failover::LosslessFailoverWorld>(
                     design::launch::<lab_9::task::Process>,
                     request,
                     begin,

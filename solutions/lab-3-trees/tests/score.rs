@@ -22,7 +22,7 @@ fn main() -> std::process::ExitCode {
         reference: reference::suite(),
         task: Some(score::Task {
             judge: |request, begin| {
-                score::storm::judge::<score::storm::tasks::thirty_replicas::Replicas>(
+                score::storm::judge::<score::storm::tasks::thirty_replicas::ThirtyReplicasWorld>(
                     design::launch::<solution_3::task::Process>,
                     request,
                     begin,

@@ -8,10 +8,10 @@ use design::launch;
 use polls::{COUNTS_QUEUED_VOTES, Process};
 use storm::Star::Safe;
 use storm::answers::loses_when_aimed;
-use storm::tasks::failure_detection::Watchers;
+use storm::tasks::failure_detection::FailureDetectionWorld;
 
 #[test]
 fn an_aimed_pause_reveals_stale_votes() {
     let design = launch::<Process<COUNTS_QUEUED_VOTES>>;
-    loses_when_aimed::<Watchers>("queued votes count", design, Safe, "its pause ended");
+    loses_when_aimed::<FailureDetectionWorld>("queued votes count", design, Safe, "its pause ended");
 }

@@ -22,7 +22,7 @@ fn main() -> std::process::ExitCode {
         reference: reference::suite(),
         task: Some(score::Task {
             judge: |request, begin| {
-                score::storm::judge::<score::storm::tasks::one_leader::Sentinels>(
+                score::storm::judge::<score::storm::tasks::one_leader::OneLeaderWorld>(
                     design::launch::<solution_5::task::Process>,
                     request,
                     begin,

@@ -22,7 +22,7 @@ fn main() -> std::process::ExitCode {
         reference: reference::suite(),
         task: Some(score::Task {
             judge: |request, begin| {
-                score::storm::judge::<score::storm::tasks::minimal_movement::Clients>(
+                score::storm::judge::<score::storm::tasks::minimal_movement::MinimalMovementWorld>(
                     design::launch::<solution_6::task::Process>,
                     request,
                     begin,

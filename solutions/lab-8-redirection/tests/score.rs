@@ -22,7 +22,7 @@ fn main() -> std::process::ExitCode {
         reference: reference::suite(),
         task: Some(score::Task {
             judge: |request, begin| {
-                score::storm::judge::<score::storm::tasks::live_migration::Houses>(
+                score::storm::judge::<score::storm::tasks::live_migration::LiveMigrationWorld>(
                     design::launch::<solution_8::task::Process>,
                     request,
                     begin,

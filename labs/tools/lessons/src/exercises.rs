@@ -49,7 +49,7 @@ pub struct Exercise {
     /// Known wrong answers.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub mistakes: Vec<Mistake>,
-    /// For a design task, the type in `storm::tasks` that judges it: `one_leader::Sentinels`.
+    /// For a design task, the type in `storm::tasks` that judges it: `one_leader::OneLeaderWorld`.
     pub world: Option<String>,
     /// For a design task, the body that the learner starts with.
     #[serde(skip)]

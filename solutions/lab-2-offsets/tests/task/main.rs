@@ -13,68 +13,73 @@ use mistakes::{Process as Wrong, *};
 use solution_2::task::Process as Reference;
 use storm::Star::{Lean, Live, Safe};
 use storm::answers::{compare, loses, loses_when_aimed, loses_when_long, loses_when_targeted};
-use storm::tasks::catch_up::Promotions;
+use storm::tasks::catch_up::CatchUpWorld;
 
 #[test]
 fn mixing_two_histories_fails_the_safety_criterion() {
     let mix = "No member ever mixes two histories.";
-    loses::<Promotions>("the starter", launch::<starter::Process>, Safe, mix);
-    loses::<Promotions>("a new master keeps the old name", launch::<Wrong<NO_NEW_NAME>>, Safe, mix);
-    loses::<Promotions>("names are counted", launch::<Wrong<COUNTED_NAMES>>, Safe, mix);
-    loses::<Promotions>("writes leave before they are saved", launch::<Wrong<SENT_FIRST>>, Safe, mix);
-    loses::<Promotions>("a gap is not noticed", launch::<Wrong<GAP_IGNORED>>, Safe, mix);
+    loses::<CatchUpWorld>("the starter", launch::<starter::Process>, Safe, mix);
+    loses::<CatchUpWorld>("a new master keeps the old name", launch::<Wrong<NO_NEW_NAME>>, Safe, mix);
+    loses::<CatchUpWorld>("names are counted", launch::<Wrong<COUNTED_NAMES>>, Safe, mix);
+    loses::<CatchUpWorld>("writes leave before they are saved", launch::<Wrong<SENT_FIRST>>, Safe, mix);
+    loses::<CatchUpWorld>("a gap is not noticed", launch::<Wrong<GAP_IGNORED>>, Safe, mix);
 }
 
 #[test]
 fn losing_reported_writes_fails_the_safety_criterion() {
     let lost = "A master never loses what it has reported.";
-    loses::<Promotions>("the role is not saved", launch::<Wrong<ROLE_FORGOTTEN>>, Safe, lost);
-    loses::<Promotions>("writes are taken from anybody", launch::<Wrong<FROM_ANYBODY>>, Safe, lost);
+    loses::<CatchUpWorld>("the role is not saved", launch::<Wrong<ROLE_FORGOTTEN>>, Safe, lost);
+    loses::<CatchUpWorld>("writes are taken from anybody", launch::<Wrong<FROM_ANYBODY>>, Safe, lost);
 }
 
 #[test]
 fn a_replica_that_never_catches_up_fails_the_liveness_criterion() {
     let soon = "all members soon have what the master has";
-    loses::<Promotions>("more data win", launch::<Wrong<LONGER_WINS>>, Live, soon);
-    loses::<Promotions>("a replica asks only once", launch::<Wrong<ASKS_ONCE>>, Live, soon);
+    loses::<CatchUpWorld>("more data win", launch::<Wrong<LONGER_WINS>>, Live, soon);
+    loses::<CatchUpWorld>("a replica asks only once", launch::<Wrong<ASKS_ONCE>>, Live, soon);
 }
 
 #[test]
 fn only_a_master_accepts_writes_and_it_accepts_all() {
     let (ignores, accepts) = ("A replica ignores what", "A master accepts what");
-    loses::<Promotions>("a replica accepts writes", launch::<Wrong<REPLICA_ACCEPTS>>, Safe, ignores);
-    loses::<Promotions>("a lone master drops writes", launch::<Wrong<DROPS_WHEN_ALONE>>, Live, accepts);
+    loses::<CatchUpWorld>("a replica accepts writes", launch::<Wrong<REPLICA_ACCEPTS>>, Safe, ignores);
+    loses::<CatchUpWorld>("a lone master drops writes", launch::<Wrong<DROPS_WHEN_ALONE>>, Live, accepts);
 }
 
 #[test]
 fn a_report_from_before_a_crash_does_not_count() {
     let starts = "reports its list when it starts";
-    loses::<Promotions>("no report at startup", launch::<Wrong<SILENT_RESTART>>, Live, starts);
+    loses::<CatchUpWorld>("no report at startup", launch::<Wrong<SILENT_RESTART>>, Live, starts);
 }
 
 #[test]
 fn long_storms_find_designs_that_forget_or_run_out() {
     let soon = "all members soon have\nHave {";
-    loses_when_long::<Promotions>("no full synchronisation", launch::<Wrong<BOUNDED_BACKLOG>>, Live, soon);
-    loses_when_long::<Promotions>("only recent terms are served", launch::<Wrong<FEW_TERMS>>, Live, soon);
-    loses_when_long::<Promotions>("the backoff has no limit", launch::<Wrong<UNLIMITED_BACKOFF>>, Live, soon);
+    loses_when_long::<CatchUpWorld>("no full synchronisation", launch::<Wrong<BOUNDED_BACKLOG>>, Live, soon);
+    loses_when_long::<CatchUpWorld>("only recent terms are served", launch::<Wrong<FEW_TERMS>>, Live, soon);
+    loses_when_long::<CatchUpWorld>(
+        "the backoff has no limit",
+        launch::<Wrong<UNLIMITED_BACKOFF>>,
+        Live,
+        soon,
+    );
 }
 
 #[test]
 fn excess_traffic_fails_the_cost_criterion() {
-    loses::<Promotions>("everything again", launch::<Wrong<ALL_AGAIN>>, Lean, "`Next` messages of");
-    loses::<Promotions>("a question every 50 ms", launch::<Wrong<RESTLESS>>, Lean, "`Have` messages");
+    loses::<CatchUpWorld>("everything again", launch::<Wrong<ALL_AGAIN>>, Lean, "`Next` messages of");
+    loses::<CatchUpWorld>("a question every 50 ms", launch::<Wrong<RESTLESS>>, Lean, "`Have` messages");
 }
 
 #[test]
 fn targeted_faults_find_bugs_that_random_faults_miss() {
-    loses_when_targeted::<Promotions>(
+    loses_when_targeted::<CatchUpWorld>(
         "a reign is named after its node",
         launch::<Wrong<NAMED_AFTER_NODE>>,
         Safe,
         "mixes two histories",
     );
-    loses_when_targeted::<Promotions>(
+    loses_when_targeted::<CatchUpWorld>(
         "promotions are counted in memory",
         launch::<Wrong<COUNTER_NOT_SAVED>>,
         Safe,
@@ -84,7 +89,7 @@ fn targeted_faults_find_bugs_that_random_faults_miss() {
 
 #[test]
 fn aimed_faults_find_bugs_that_the_other_storms_miss() {
-    loses_when_aimed::<Promotions>(
+    loses_when_aimed::<CatchUpWorld>(
         "a promotion is saved only with the next write",
         launch::<Wrong<PROMOTION_NOT_SAVED>>,
         Safe,
@@ -94,7 +99,7 @@ fn aimed_faults_find_bugs_that_the_other_storms_miss() {
 
 #[test]
 fn alternative_designs_have_the_scores_and_costs_shown_in_the_book() {
-    compare::<Promotions>(
+    compare::<CatchUpWorld>(
         "catch-up",
         "Partial resynchronisation: three designs",
         &[

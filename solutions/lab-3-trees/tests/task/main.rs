@@ -12,59 +12,94 @@ use mistakes::{Process as Wrong, *};
 use solution_3::task::Process as Reference;
 use storm::Star::{Lean, Live, Safe};
 use storm::answers::{compare, loses, loses_when_aimed, loses_when_long, loses_when_targeted};
-use storm::tasks::thirty_replicas::Replicas;
+use storm::tasks::thirty_replicas::ThirtyReplicasWorld;
 
 #[test]
 fn each_faulty_design_fails_the_expected_criterion() {
     let twice = "for the second time";
-    loses::<Replicas>("the starter", launch::<starter::Process>, Safe, twice);
-    loses::<Replicas>("what is known is added again", launch::<Wrong<TWICE>>, Safe, twice);
+    loses::<ThirtyReplicasWorld>("the starter", launch::<starter::Process>, Safe, twice);
+    loses::<ThirtyReplicasWorld>("what is known is added again", launch::<Wrong<TWICE>>, Safe, twice);
     let gap = "comes before that and is missing";
-    loses::<Replicas>("what is missing is passed over", launch::<Wrong<GAPS>>, Safe, gap);
-    loses::<Replicas>("the place is saved, and the copy is not", launch::<Wrong<PLACE_SAVED>>, Safe, gap);
-    loses::<Replicas>("nothing is done", launch::<Wrong<IDLE>>, Safe, "no node sends anything");
-    loses::<Replicas>(
+    loses::<ThirtyReplicasWorld>("what is missing is passed over", launch::<Wrong<GAPS>>, Safe, gap);
+    loses::<ThirtyReplicasWorld>(
+        "the place is saved, and the copy is not",
+        launch::<Wrong<PLACE_SAVED>>,
+        Safe,
+        gap,
+    );
+    loses::<ThirtyReplicasWorld>("nothing is done", launch::<Wrong<IDLE>>, Safe, "no node sends anything");
+    loses::<ThirtyReplicasWorld>(
         "the master passes over what clients write",
         launch::<Wrong<DEAF>>,
         Live,
         "the master has not added it",
     );
     let died = "When a replica has died";
-    loses::<Replicas>("what is lost is lost", launch::<Wrong<NEVER_ASKS>>, Live, "soon has everything");
-    loses::<Replicas>("a replica knows one node to ask", launch::<Wrong<ONE_SOURCE>>, Live, died);
+    loses::<ThirtyReplicasWorld>(
+        "what is lost is lost",
+        launch::<Wrong<NEVER_ASKS>>,
+        Live,
+        "soon has everything",
+    );
+    loses::<ThirtyReplicasWorld>("a replica knows one node to ask", launch::<Wrong<ONE_SOURCE>>, Live, died);
     let busy = "master has too much to send";
-    loses::<Replicas>(
+    loses::<ThirtyReplicasWorld>(
         "whoever has asked the master is fed by it for ever",
         launch::<Wrong<MASTER_FOR_EVER>>,
         Live,
         busy,
     );
-    loses::<Replicas>("the master feeds all", launch::<Wrong<STAR>>, Live, busy);
-    loses::<Replicas>("each node feeds one", launch::<Wrong<CHAIN>>, Lean, "the last to get it was");
+    loses::<ThirtyReplicasWorld>("the master feeds all", launch::<Wrong<STAR>>, Live, busy);
+    loses::<ThirtyReplicasWorld>(
+        "each node feeds one",
+        launch::<Wrong<CHAIN>>,
+        Lean,
+        "the last to get it was",
+    );
 }
 
 #[test]
 fn the_master_is_judged_by_what_the_clients_wrote() {
-    loses::<Replicas>("a burst is dropped", launch::<Wrong<DROPS_BURSTS>>, Live, "adds every write");
-    loses::<Replicas>("the master makes up a write", launch::<Wrong<INVENTS>>, Safe, "no client has written");
-    loses::<Replicas>("writes wait at the master", launch::<Wrong<BATCHES>>, Lean, "waiting for an alarm");
+    loses::<ThirtyReplicasWorld>(
+        "a burst is dropped",
+        launch::<Wrong<DROPS_BURSTS>>,
+        Live,
+        "adds every write",
+    );
+    loses::<ThirtyReplicasWorld>(
+        "the master makes up a write",
+        launch::<Wrong<INVENTS>>,
+        Safe,
+        "no client has written",
+    );
+    loses::<ThirtyReplicasWorld>(
+        "writes wait at the master",
+        launch::<Wrong<BATCHES>>,
+        Lean,
+        "waiting for an alarm",
+    );
 }
 
 #[test]
 fn long_storms_find_designs_that_forget_or_run_out() {
     let soon = "soon has everything";
-    loses_when_long::<Replicas>(
+    loses_when_long::<ThirtyReplicasWorld>(
         "no full synchronisation",
         launch::<Wrong<BOUNDED_BACKLOG>>,
         Live,
         "soon has everything\nAsk {",
     );
-    loses_when_long::<Replicas>("the backoff has no limit", launch::<Wrong<UNLIMITED_BACKOFF>>, Live, soon);
+    loses_when_long::<ThirtyReplicasWorld>(
+        "the backoff has no limit",
+        launch::<Wrong<UNLIMITED_BACKOFF>>,
+        Live,
+        soon,
+    );
 }
 
 #[test]
 fn targeted_faults_find_bugs_that_random_faults_miss() {
-    loses_when_targeted::<Replicas>(
+    loses_when_targeted::<ThirtyReplicasWorld>(
         "a restarted replica asks only other replicas",
         launch::<Wrong<RECOVERS_FROM_PEERS>>,
         Live,
@@ -74,7 +109,7 @@ fn targeted_faults_find_bugs_that_random_faults_miss() {
 
 #[test]
 fn aimed_faults_find_bugs_that_the_other_storms_miss() {
-    loses_when_aimed::<Replicas>(
+    loses_when_aimed::<ThirtyReplicasWorld>(
         "a gap is filled only when the parent is silent",
         launch::<Wrong<WAITS_FOR_SILENCE>>,
         Live,
@@ -84,7 +119,7 @@ fn aimed_faults_find_bugs_that_the_other_storms_miss() {
 
 #[test]
 fn alternative_designs_have_the_scores_and_costs_shown_in_the_book() {
-    compare::<Replicas>(
+    compare::<ThirtyReplicasWorld>(
         "feed-thirty",
         "Thirty replicas: three designs",
         &[

@@ -15,55 +15,75 @@ use polls::{COUNTS_QUEUED_VOTES, DOWN_AT_START, KEEPS_VOTES, KEEPS_VOTES_WHILE_S
 use solution_4::task::Process as Reference;
 use storm::Star::{Lean, Live, Safe};
 use storm::answers::{compare, earns, loses, loses_when_aimed, loses_when_long, loses_when_targeted};
-use storm::tasks::failure_detection::Watchers;
+use storm::tasks::failure_detection::FailureDetectionWorld;
 
 #[test]
 fn the_correct_base_design_meets_all_criteria() {
-    earns::<Watchers>("no mistake", launch::<Wrong<0>>);
-    earns::<Watchers>("polls without a mistake", launch::<Polls<0>>);
+    earns::<FailureDetectionWorld>("no mistake", launch::<Wrong<0>>);
+    earns::<FailureDetectionWorld>("polls without a mistake", launch::<Polls<0>>);
 }
 
 #[test]
 fn each_faulty_design_fails_the_expected_criterion() {
     let running = "but it is running";
-    loses::<Watchers>("the starter", launch::<starter::Process>, Safe, running);
-    loses::<Watchers>("nobody else is asked", launch::<Wrong<ALONE>>, Safe, running);
-    loses::<Watchers>("two are enough", launch::<Wrong<TWO_ARE_ENOUGH>>, Safe, running);
-    loses::<Watchers>("reports never expire", launch::<Wrong<NEVER_FORGETS>>, Safe, running);
-    loses::<Watchers>("a second of silence is death", launch::<Wrong<HASTY>>, Safe, running);
-    loses::<Watchers>("once dead, always dead", launch::<Wrong<NO_WAY_BACK>>, Safe, "still says");
-    loses::<Watchers>("dead until the first heartbeat", launch::<Polls<DOWN_AT_START>>, Safe, "never paused");
-    loses::<Watchers>(
+    loses::<FailureDetectionWorld>("the starter", launch::<starter::Process>, Safe, running);
+    loses::<FailureDetectionWorld>("nobody else is asked", launch::<Wrong<ALONE>>, Safe, running);
+    loses::<FailureDetectionWorld>("two are enough", launch::<Wrong<TWO_ARE_ENOUGH>>, Safe, running);
+    loses::<FailureDetectionWorld>("reports never expire", launch::<Wrong<NEVER_FORGETS>>, Safe, running);
+    loses::<FailureDetectionWorld>("a second of silence is death", launch::<Wrong<HASTY>>, Safe, running);
+    loses::<FailureDetectionWorld>(
+        "once dead, always dead",
+        launch::<Wrong<NO_WAY_BACK>>,
+        Safe,
+        "still says",
+    );
+    loses::<FailureDetectionWorld>(
+        "dead until the first heartbeat",
+        launch::<Polls<DOWN_AT_START>>,
+        Safe,
+        "never paused",
+    );
+    loses::<FailureDetectionWorld>(
         "votes are never cleared",
         launch::<Polls<KEEPS_VOTES>>,
         Safe,
         "its pause ended\nVote { poll: 38486, down: true }",
     );
     let unnoticed = "no sentinel has noticed";
-    loses::<Watchers>("all five must agree", launch::<Wrong<ALL_MUST_AGREE>>, Safe, unnoticed);
-    loses::<Watchers>("six seconds of patience", launch::<Wrong<LAZY>>, Live, "are allowed");
-    loses::<Watchers>("a complaint is sent once", launch::<Wrong<SAID_ONCE>>, Safe, unnoticed);
-    loses::<Watchers>("the timeout is short", launch::<Wrong<JUMPY>>, Lean, "the master was paused until");
-    loses::<Watchers>("ten pings a second", launch::<Wrong<RESTLESS>>, Lean, "`Ping`");
+    loses::<FailureDetectionWorld>("all five must agree", launch::<Wrong<ALL_MUST_AGREE>>, Safe, unnoticed);
+    loses::<FailureDetectionWorld>("six seconds of patience", launch::<Wrong<LAZY>>, Live, "are allowed");
+    loses::<FailureDetectionWorld>("a complaint is sent once", launch::<Wrong<SAID_ONCE>>, Safe, unnoticed);
+    loses::<FailureDetectionWorld>(
+        "the timeout is short",
+        launch::<Wrong<JUMPY>>,
+        Lean,
+        "the master was paused until",
+    );
+    loses::<FailureDetectionWorld>("ten pings a second", launch::<Wrong<RESTLESS>>, Lean, "`Ping`");
 }
 
 #[test]
 fn targeted_faults_find_bugs_that_random_faults_miss() {
     let stale = "its pause ended";
-    loses_when_targeted::<Watchers>("queued reports count", launch::<Wrong<IGNORES_OWN_PAUSE>>, Safe, stale);
-    loses_when_targeted::<Watchers>(
+    loses_when_targeted::<FailureDetectionWorld>(
+        "queued reports count",
+        launch::<Wrong<IGNORES_OWN_PAUSE>>,
+        Safe,
+        stale,
+    );
+    loses_when_targeted::<FailureDetectionWorld>(
         "only a heartbeat clears the votes",
         launch::<Polls<KEEPS_VOTES_WHILE_SILENT>>,
         Safe,
         "its pause ended\nVote { poll: 95670, down: true }",
     );
-    loses_when_targeted::<Watchers>(
+    loses_when_targeted::<FailureDetectionWorld>(
         "the timeout grows with each false alarm",
         launch::<Wrong<TIMEOUT_GROWS>>,
         Live,
         "noticed in time",
     );
-    loses_when_targeted::<Watchers>(
+    loses_when_targeted::<FailureDetectionWorld>(
         "the timeout starts with the first reply",
         launch::<Wrong<NEEDS_FIRST_REPLY>>,
         Live,
@@ -74,8 +94,13 @@ fn targeted_faults_find_bugs_that_random_faults_miss() {
 #[test]
 fn long_storms_find_designs_that_forget_or_run_out() {
     let running = "but it is running";
-    loses_when_long::<Watchers>("the quorum shrinks", launch::<Wrong<QUORUM_SHRINKS>>, Safe, running);
-    loses_when_long::<Watchers>(
+    loses_when_long::<FailureDetectionWorld>(
+        "the quorum shrinks",
+        launch::<Wrong<QUORUM_SHRINKS>>,
+        Safe,
+        running,
+    );
+    loses_when_long::<FailureDetectionWorld>(
         "the backoff has no limit",
         launch::<Wrong<UNLIMITED_BACKOFF>>,
         Safe,
@@ -86,8 +111,13 @@ fn long_storms_find_designs_that_forget_or_run_out() {
 #[test]
 fn aimed_faults_find_bugs_that_the_other_storms_miss() {
     let stale = "its pause ended";
-    loses_when_aimed::<Watchers>("queued votes count", launch::<Polls<COUNTS_QUEUED_VOTES>>, Safe, stale);
-    loses_when_aimed::<Watchers>(
+    loses_when_aimed::<FailureDetectionWorld>(
+        "queued votes count",
+        launch::<Polls<COUNTS_QUEUED_VOTES>>,
+        Safe,
+        stale,
+    );
+    loses_when_aimed::<FailureDetectionWorld>(
         "a sentinel counts itself twice",
         launch::<witness::Process<true>>,
         Safe,
@@ -97,7 +127,7 @@ fn aimed_faults_find_bugs_that_the_other_storms_miss() {
 
 #[test]
 fn alternative_designs_have_the_scores_and_costs_shown_in_the_book() {
-    compare::<Watchers>(
+    compare::<FailureDetectionWorld>(
         "dead-or-slow",
         "Failure detection: three designs",
         &[

@@ -15,35 +15,40 @@ use mistakes::{Process as Wrong, *};
 use solution_5::task::Process as Reference;
 use storm::Star::{Lean, Live, Safe};
 use storm::answers::{compare, earns, loses, loses_when_aimed, loses_when_long, loses_when_targeted};
-use storm::tasks::one_leader::Sentinels;
+use storm::tasks::one_leader::OneLeaderWorld;
 
 #[test]
 fn each_faulty_design_fails_the_expected_criterion() {
     let two = "Never two leaders in one epoch.";
-    loses::<Sentinels>("the starter", launch::<starter::Process>, Safe, two);
-    loses::<Sentinels>("votes are not saved", launch::<Wrong<NOT_SAVED>>, Safe, two);
-    loses::<Sentinels>("votes leave before they are saved", launch::<Wrong<SAVED_LATE>>, Safe, two);
-    loses::<Sentinels>("a vote that comes twice counts twice", launch::<Wrong<COUNTED_TWICE>>, Safe, two);
-    loses::<Sentinels>("two votes are enough", launch::<Wrong<TWO_VOTES>>, Safe, two);
-    loses::<Sentinels>(
+    loses::<OneLeaderWorld>("the starter", launch::<starter::Process>, Safe, two);
+    loses::<OneLeaderWorld>("votes are not saved", launch::<Wrong<NOT_SAVED>>, Safe, two);
+    loses::<OneLeaderWorld>("votes leave before they are saved", launch::<Wrong<SAVED_LATE>>, Safe, two);
+    loses::<OneLeaderWorld>(
+        "a vote that comes twice counts twice",
+        launch::<Wrong<COUNTED_TWICE>>,
+        Safe,
+        two,
+    );
+    loses::<OneLeaderWorld>("two votes are enough", launch::<Wrong<TWO_VOTES>>, Safe, two);
+    loses::<OneLeaderWorld>(
         "all wait equally long",
         launch::<Wrong<IN_STEP>>,
         Live,
         "a new one\nnode 1 → node 0   Ask(10)",
     );
-    loses::<Sentinels>("a leader is for ever", launch::<Wrong<FOR_EVER>>, Live, "a new one");
-    loses::<Sentinels>("a beat each 5 ms", launch::<Wrong<RESTLESS>>, Lean, "`Lead` messages");
+    loses::<OneLeaderWorld>("a leader is for ever", launch::<Wrong<FOR_EVER>>, Live, "a new one");
+    loses::<OneLeaderWorld>("a beat each 5 ms", launch::<Wrong<RESTLESS>>, Lean, "`Lead` messages");
 }
 
 #[test]
 fn targeted_faults_find_bugs_that_random_faults_miss() {
-    loses_when_targeted::<Sentinels>(
+    loses_when_targeted::<OneLeaderWorld>(
         "a candidate does not save its own vote",
         launch::<Wrong<CANDIDACY_NOT_SAVED>>,
         Safe,
         "Never two leaders",
     );
-    loses_when_targeted::<Sentinels>(
+    loses_when_targeted::<OneLeaderWorld>(
         "a leader needs four votes",
         launch::<Wrong<FOUR_VOTES>>,
         Live,
@@ -55,44 +60,49 @@ fn targeted_faults_find_bugs_that_random_faults_miss() {
 fn aimed_faults_find_bugs_that_the_other_storms_miss() {
     use staggered::{NONE, OLD_VOTE_COUNTS, Process, SENT_FIRST, VOTES_ADD_UP};
     let two = "Never two leaders in one epoch.";
-    earns::<Sentinels>("no mistake", launch::<Process<NONE>>);
-    loses_when_aimed::<Sentinels>(
+    earns::<OneLeaderWorld>("no mistake", launch::<Process<NONE>>);
+    loses_when_aimed::<OneLeaderWorld>(
         "a vote is sent before it is saved",
         launch::<Process<SENT_FIRST>>,
         Safe,
         "crashes before saving Disk",
     );
-    loses_when_aimed::<Sentinels>(
+    loses_when_aimed::<OneLeaderWorld>(
         "a vote from an earlier epoch counts",
         launch::<Process<OLD_VOTE_COUNTS>>,
         Safe,
         "is held back",
     );
-    loses_when_aimed::<Sentinels>("votes add up over epochs", launch::<Process<VOTES_ADD_UP>>, Safe, two);
+    loses_when_aimed::<OneLeaderWorld>(
+        "votes add up over epochs",
+        launch::<Process<VOTES_ADD_UP>>,
+        Safe,
+        two,
+    );
 }
 
 #[test]
 fn a_new_leader_needs_a_greater_epoch() {
     let new = "A new leader has a new epoch, greater than the earlier ones.\nreports Leader";
-    loses::<Sentinels>("the epoch is the leader's ID", launch::<first_alive::Process>, Live, new);
-    loses::<Sentinels>("the epochs count down", launch::<Wrong<COUNTS_DOWN>>, Live, new);
+    loses::<OneLeaderWorld>("the epoch is the leader's ID", launch::<first_alive::Process>, Live, new);
+    loses::<OneLeaderWorld>("the epochs count down", launch::<Wrong<COUNTS_DOWN>>, Live, new);
 }
 
 #[test]
 fn long_storms_find_designs_that_forget_or_run_out() {
     let agree = "soon agree on a\nAsk(";
-    loses_when_long::<Sentinels>(
+    loses_when_long::<OneLeaderWorld>(
         "a candidate gives up after 50 attempts",
         launch::<Wrong<GIVES_UP>>,
         Live,
         agree,
     );
-    loses_when_long::<Sentinels>("the epoch stops at 255", launch::<Wrong<SMALL_EPOCH>>, Live, agree);
+    loses_when_long::<OneLeaderWorld>("the epoch stops at 255", launch::<Wrong<SMALL_EPOCH>>, Live, agree);
 }
 
 #[test]
 fn alternative_designs_have_the_scores_and_costs_shown_in_the_book() {
-    compare::<Sentinels>(
+    compare::<OneLeaderWorld>(
         "one-leader",
         "Leader election: three designs",
         &[

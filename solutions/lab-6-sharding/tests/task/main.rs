@@ -14,27 +14,37 @@ use mistakes::{Process as Wrong, *};
 use solution_6::task::Process as Reference;
 use storm::Star::{Lean, Live, Safe};
 use storm::answers::{compare, loses, loses_when_long, loses_when_targeted};
-use storm::tasks::minimal_movement::Clients;
+use storm::tasks::minimal_movement::MinimalMovementWorld;
 
 #[test]
 fn each_faulty_design_fails_the_expected_criterion() {
     let two = "the clients disagree on";
-    loses::<Clients>("the starter", launch::<starter::Process>, Safe, two);
-    loses::<Clients>("each client goes on from what it remembers", launch::<Wrong<REMEMBERS>>, Safe, two);
-    loses::<Clients>("each client draws lots", launch::<Wrong<DRAWS>>, Safe, two);
+    loses::<MinimalMovementWorld>("the starter", launch::<starter::Process>, Safe, two);
+    loses::<MinimalMovementWorld>(
+        "each client goes on from what it remembers",
+        launch::<Wrong<REMEMBERS>>,
+        Safe,
+        two,
+    );
+    loses::<MinimalMovementWorld>("each client draws lots", launch::<Wrong<DRAWS>>, Safe, two);
     let share = "so its share is";
-    loses::<Clients>("sizes do not count", launch::<Wrong<ALL_EQUAL>>, Live, share);
-    loses::<Clients>("key and server are not mixed well", launch::<Wrong<HALF_MIXED>>, Live, share);
-    loses::<Clients>("a ring with few points", launch::<Wrong<FEW_POINTS>>, Live, share);
-    loses::<Clients>(
+    loses::<MinimalMovementWorld>("sizes do not count", launch::<Wrong<ALL_EQUAL>>, Live, share);
+    loses::<MinimalMovementWorld>(
+        "key and server are not mixed well",
+        launch::<Wrong<HALF_MIXED>>,
+        Live,
+        share,
+    );
+    loses::<MinimalMovementWorld>("a ring with few points", launch::<Wrong<FEW_POINTS>>, Live, share);
+    loses::<MinimalMovementWorld>(
         "the smallest servers get no keys",
         launch::<Wrong<SMALL_UNUSED>>,
         Live,
         "at least a quarter",
     );
     let between = "moved between servers that were there before and after";
-    loses::<Clients>("the remainder decides", launch::<Wrong<REMAINDER>>, Lean, between);
-    loses::<Clients>(
+    loses::<MinimalMovementWorld>("the remainder decides", launch::<Wrong<REMAINDER>>, Lean, between);
+    loses::<MinimalMovementWorld>(
         "how many points a server has depends on the others",
         launch::<ketama::Process>,
         Lean,
@@ -44,7 +54,7 @@ fn each_faulty_design_fails_the_expected_criterion() {
 
 #[test]
 fn targeted_faults_find_bugs_that_random_faults_miss() {
-    loses_when_targeted::<Clients>(
+    loses_when_targeted::<MinimalMovementWorld>(
         "a very short list is ignored",
         launch::<Wrong<SHORT_LIST_IGNORED>>,
         Safe,
@@ -54,7 +64,7 @@ fn targeted_faults_find_bugs_that_random_faults_miss() {
 
 #[test]
 fn long_storms_find_designs_that_forget_or_run_out() {
-    loses_when_long::<Clients>(
+    loses_when_long::<MinimalMovementWorld>(
         "a server's ID has six bits",
         launch::<Wrong<SMALL_IDS>>,
         Safe,
@@ -64,7 +74,7 @@ fn long_storms_find_designs_that_forget_or_run_out() {
 
 #[test]
 fn alternative_designs_have_the_scores_and_costs_shown_in_the_book() {
-    compare::<Clients>(
+    compare::<MinimalMovementWorld>(
         "move-little",
         "Key placement: four designs",
         &[

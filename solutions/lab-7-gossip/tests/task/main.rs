@@ -14,22 +14,32 @@ use mistakes::{Process as Wrong, *};
 use solution_7::task::Process as Reference;
 use storm::Star::{Lean, Live, Safe};
 use storm::answers::{compare, loses, loses_when_long, loses_when_targeted};
-use storm::tasks::failure_gossip::Hundred;
+use storm::tasks::failure_gossip::FailureGossipWorld;
 
 #[test]
 fn forgetting_a_dead_node_fails_the_safety_criterion() {
-    loses::<Hundred>("the starter", launch::<starter::Process>, Safe, "does not say that");
-    loses::<Hundred>("news are not saved", launch::<Wrong<NOT_SAVED>>, Safe, "had noticed");
-    loses::<Hundred>("nobody compares", launch::<Wrong<NEVER_COMPARES>>, Safe, "No death is forgotten");
-    loses::<Hundred>("back without a word", launch::<Wrong<SILENT_RETURN>>, Safe, "does not say that");
+    loses::<FailureGossipWorld>("the starter", launch::<starter::Process>, Safe, "does not say that");
+    loses::<FailureGossipWorld>("news are not saved", launch::<Wrong<NOT_SAVED>>, Safe, "had noticed");
+    loses::<FailureGossipWorld>(
+        "nobody compares",
+        launch::<Wrong<NEVER_COMPARES>>,
+        Safe,
+        "No death is forgotten",
+    );
+    loses::<FailureGossipWorld>(
+        "back without a word",
+        launch::<Wrong<SILENT_RETURN>>,
+        Safe,
+        "does not say that",
+    );
 }
 
 #[test]
 fn slow_or_costly_designs_fail_the_liveness_or_cost_criterion() {
-    loses::<Hundred>("compared too rarely", launch::<Wrong<RARELY>>, Live, "does not say that");
-    loses::<Hundred>("everybody tells everybody", launch::<Wrong<TELLS_ALL>>, Lean, "`News`");
-    loses::<Hundred>("compared without a pause", launch::<Wrong<RESTLESS>>, Lean, "`News`");
-    loses::<Hundred>(
+    loses::<FailureGossipWorld>("compared too rarely", launch::<Wrong<RARELY>>, Live, "does not say that");
+    loses::<FailureGossipWorld>("everybody tells everybody", launch::<Wrong<TELLS_ALL>>, Lean, "`News`");
+    loses::<FailureGossipWorld>("compared without a pause", launch::<Wrong<RESTLESS>>, Lean, "`News`");
+    loses::<FailureGossipWorld>(
         "one node notifies all until they reply",
         launch::<reliable_broadcast::Process>,
         Lean,
@@ -39,7 +49,7 @@ fn slow_or_costly_designs_fail_the_liveness_or_cost_criterion() {
 
 #[test]
 fn targeted_faults_find_bugs_that_random_faults_miss() {
-    loses_when_targeted::<Hundred>(
+    loses_when_targeted::<FailureGossipWorld>(
         "a message holds at most four deaths",
         launch::<Wrong<FOUR_AT_MOST>>,
         Safe,
@@ -50,24 +60,29 @@ fn targeted_faults_find_bugs_that_random_faults_miss() {
 #[test]
 fn reporting_a_live_node_fails_the_safety_criterion() {
     let live = "No live node is reported dead.\nreports Dead(";
-    loses::<Hundred>("silence counts as a death", launch::<Wrong<SILENCE_IS_DEATH>>, Safe, live);
+    loses::<FailureGossipWorld>("silence counts as a death", launch::<Wrong<SILENCE_IS_DEATH>>, Safe, live);
 }
 
 #[test]
 fn long_storms_find_designs_that_forget_or_run_out() {
     let forgotten = "No death is forgotten\nNews(";
-    loses_when_long::<Hundred>(
+    loses_when_long::<FailureGossipWorld>(
         "a message holds the last ten deaths",
         launch::<Wrong<LAST_TEN>>,
         Safe,
         forgotten,
     );
-    loses_when_long::<Hundred>("old news is not passed on", launch::<Wrong<EXPIRES>>, Safe, forgotten);
+    loses_when_long::<FailureGossipWorld>(
+        "old news is not passed on",
+        launch::<Wrong<EXPIRES>>,
+        Safe,
+        forgotten,
+    );
 }
 
 #[test]
 fn alternative_designs_have_the_scores_and_costs_shown_in_the_book() {
-    compare::<Hundred>(
+    compare::<FailureGossipWorld>(
         "everybody-knows",
         "Spreading failure reports: four designs",
         &[
@@ -84,7 +99,7 @@ fn alternative_designs_have_the_scores_and_costs_shown_in_the_book() {
 fn a_request_for_more_storms_runs_all_of_them() {
     let request = storm::Request { seeds: 700, only: None, until: None };
     let mut last_random = 0;
-    storm::judge::<Hundred>(launch::<Reference>, request, &mut |seed| {
+    storm::judge::<FailureGossipWorld>(launch::<Reference>, request, &mut |seed| {
         if seed < storm::FIRST_TARGETED {
             last_random = last_random.max(seed);
         }

@@ -13,42 +13,47 @@ use mistakes::{Process as Wrong, *};
 use solution_8::task::Process as Reference;
 use storm::Star::{Lean, Live, Safe};
 use storm::answers::{compare, loses, loses_when_aimed, loses_when_long, loses_when_targeted};
-use storm::tasks::live_migration::Houses;
+use storm::tasks::live_migration::LiveMigrationWorld;
 
 #[test]
 fn each_faulty_design_fails_the_expected_criterion() {
     let once = "No key is lost or duplicated.";
     let at_last = "Soon after the faults have stopped, all keys are on node 1.";
-    loses::<Houses>("the starter", launch::<starter::Process>, Safe, once);
-    loses::<Houses>(
+    loses::<LiveMigrationWorld>("the starter", launch::<starter::Process>, Safe, once);
+    loses::<LiveMigrationWorld>(
         "counted until it has gone",
         launch::<Wrong<STILL_COUNTED>>,
         Safe,
         "No key is lost or duplicated.\n[Leaving(1)",
     );
-    loses::<Houses>("a late copy replaces the key", launch::<Wrong<COPIED_AGAIN>>, Safe, once);
-    loses::<Houses>("left in memory alone", launch::<Wrong<FORGETS_THAT_IT_LEFT>>, Safe, once);
-    loses::<Houses>("taken back after a while", launch::<Wrong<TAKEN_BACK>>, Safe, once);
-    loses::<Houses>(
+    loses::<LiveMigrationWorld>("a late copy replaces the key", launch::<Wrong<COPIED_AGAIN>>, Safe, once);
+    loses::<LiveMigrationWorld>("left in memory alone", launch::<Wrong<FORGETS_THAT_IT_LEFT>>, Safe, once);
+    loses::<LiveMigrationWorld>("taken back after a while", launch::<Wrong<TAKEN_BACK>>, Safe, once);
+    loses::<LiveMigrationWorld>(
         "the target skips ahead",
         launch::<Wrong<SKIPS_AHEAD>>,
         Safe,
         "No key has a greater value",
     );
-    loses::<Houses>("sent once", launch::<Wrong<SENT_ONCE>>, Live, at_last);
-    loses::<Houses>("confirmed, but not saved", launch::<Wrong<NOT_SAVED>>, Live, at_last);
-    loses::<Houses>(
+    loses::<LiveMigrationWorld>("sent once", launch::<Wrong<SENT_ONCE>>, Live, at_last);
+    loses::<LiveMigrationWorld>("confirmed, but not saved", launch::<Wrong<NOT_SAVED>>, Live, at_last);
+    loses::<LiveMigrationWorld>(
         "retries fill the link",
         launch::<Wrong<HASTY_RETRIES>>,
         Live,
         "of them repeat earlier ones",
     );
-    loses::<Houses>("all keys in one message", launch::<Wrong<ALL_AT_ONCE>>, Lean, "`Take` in transit");
+    loses::<LiveMigrationWorld>(
+        "all keys in one message",
+        launch::<Wrong<ALL_AT_ONCE>>,
+        Lean,
+        "`Take` in transit",
+    );
 }
 
 #[test]
 fn targeted_faults_find_bugs_that_random_faults_miss() {
-    loses_when_targeted::<Houses>(
+    loses_when_targeted::<LiveMigrationWorld>(
         "recovery needs the former node",
         launch::<Wrong<NEEDS_FORMER_NODE>>,
         Live,
@@ -58,7 +63,7 @@ fn targeted_faults_find_bugs_that_random_faults_miss() {
 
 #[test]
 fn aimed_faults_find_bugs_that_the_other_storms_miss() {
-    loses_when_aimed::<Houses>(
+    loses_when_aimed::<LiveMigrationWorld>(
         "a late copy brings back a key that has moved on",
         launch::<Wrong<COMES_BACK>>,
         Safe,
@@ -68,7 +73,7 @@ fn aimed_faults_find_bugs_that_the_other_storms_miss() {
 
 #[test]
 fn an_aimed_crash_strikes_inside_a_request() {
-    loses_when_aimed::<Houses>(
+    loses_when_aimed::<LiveMigrationWorld>(
         "the first key is sent before its state is saved",
         launch::<Wrong<FIRST_KEY_SAVED_LATE>>,
         Safe,
@@ -79,13 +84,13 @@ fn an_aimed_crash_strikes_inside_a_request() {
 #[test]
 fn long_storms_find_designs_that_forget_or_run_out() {
     let moved = "all keys are on node 1\nis switched off";
-    loses_when_long::<Houses>(
+    loses_when_long::<LiveMigrationWorld>(
         "a key moves only when it is requested",
         launch::<Wrong<ON_DEMAND>>,
         Live,
         moved,
     );
-    loses_when_long::<Houses>(
+    loses_when_long::<LiveMigrationWorld>(
         "the source gives up after 100 attempts",
         launch::<Wrong<GIVES_UP>>,
         Live,
@@ -95,7 +100,7 @@ fn long_storms_find_designs_that_forget_or_run_out() {
 
 #[test]
 fn alternative_designs_have_the_scores_and_costs_shown_in_the_book() {
-    compare::<Houses>(
+    compare::<LiveMigrationWorld>(
         "moving-house",
         "Live slot migration: four designs",
         &[

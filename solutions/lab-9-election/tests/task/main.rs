@@ -14,7 +14,7 @@ use design::launch;
 use solution_9::task::Process as Reference;
 use storm::Star::{Lean, Live, Safe};
 use storm::answers::{compare, loses, loses_when_aimed, loses_when_long, loses_when_targeted};
-use storm::tasks::lossless_failover::Copies;
+use storm::tasks::lossless_failover::LosslessFailoverWorld;
 use storm::{End, Lost, Request, World, judge, run};
 use trace::Kind;
 use votes::{Process as Votes, *};
@@ -22,25 +22,25 @@ use votes::{Process as Votes, *};
 #[test]
 fn each_faulty_design_fails_the_expected_criterion() {
     let twice = "No ticket is sold twice.";
-    loses::<Copies>("the starter", launch::<starter::Process>, Safe, twice);
-    loses::<Copies>("sold before it is written", launch::<Votes<AT_ONCE>>, Safe, twice);
-    loses::<Copies>("written in memory alone", launch::<Votes<NOT_SAVED>>, Safe, twice);
-    loses::<Copies>("any copy may win", launch::<Votes<ANY_COPY>>, Safe, twice);
-    loses::<Copies>("a former owner is served", launch::<Votes<ANY_EPOCH>>, Safe, twice);
-    loses::<Copies>(
+    loses::<LosslessFailoverWorld>("the starter", launch::<starter::Process>, Safe, twice);
+    loses::<LosslessFailoverWorld>("sold before it is written", launch::<Votes<AT_ONCE>>, Safe, twice);
+    loses::<LosslessFailoverWorld>("written in memory alone", launch::<Votes<NOT_SAVED>>, Safe, twice);
+    loses::<LosslessFailoverWorld>("any copy may win", launch::<Votes<ANY_COPY>>, Safe, twice);
+    loses::<LosslessFailoverWorld>("a former owner is served", launch::<Votes<ANY_EPOCH>>, Safe, twice);
+    loses::<LosslessFailoverWorld>(
         "a late message counts",
         launch::<Votes<LAST_COUNTS>>,
         Safe,
         "No ticket is sold twice.\n461ms  node 1 → node 0   Own { epoch: 1, tickets: 1 }",
     );
-    loses::<Copies>("a thousand further", launch::<Votes<LEAP>>, Safe, "No ticket is greater");
-    loses::<Copies>(
+    loses::<LosslessFailoverWorld>("a thousand further", launch::<Votes<LEAP>>, Safe, "No ticket is greater");
+    loses::<LosslessFailoverWorld>(
         "all must have written",
         launch::<Votes<ALL_MUST_WRITE>>,
         Live,
         "has died\nWritten { epoch: 2, tickets: 48 }",
     );
-    loses::<Copies>(
+    loses::<LosslessFailoverWorld>(
         "sold with the next beat",
         launch::<Votes<ON_THE_BEAT>>,
         Lean,
@@ -50,12 +50,17 @@ fn each_faulty_design_fails_the_expected_criterion() {
 
 #[test]
 fn targeted_faults_find_bugs_that_random_faults_miss() {
-    loses_when_targeted::<Copies>("votes are not saved", launch::<Votes<VOTE_NOT_SAVED>>, Safe, "sold twice");
+    loses_when_targeted::<LosslessFailoverWorld>(
+        "votes are not saved",
+        launch::<Votes<VOTE_NOT_SAVED>>,
+        Safe,
+        "sold twice",
+    );
 }
 
 #[test]
 fn aimed_faults_find_bugs_that_the_other_storms_miss() {
-    loses_when_aimed::<Copies>(
+    loses_when_aimed::<LosslessFailoverWorld>(
         "a ticket is confirmed before it is saved",
         launch::<Votes<CONFIRMED_FIRST>>,
         Safe,
@@ -66,7 +71,7 @@ fn aimed_faults_find_bugs_that_the_other_storms_miss() {
 #[test]
 fn saves_on_every_heartbeat_do_not_hide_an_old_vote() {
     let request = Request { seeds: 200, only: None, until: None };
-    let judgement = judge::<Copies>(launch::<Votes<OLD_VOTE_COUNTS>>, request, &mut |_| ());
+    let judgement = judge::<LosslessFailoverWorld>(launch::<Votes<OLD_VOTE_COUNTS>>, request, &mut |_| ());
     let shown = judgement.shown.expect("a ticket is sold twice");
     let timeline = shown.story.to_text();
     assert!(timeline.lines().any(|line| line.contains("sent at") && line.contains("Vote {")), "{timeline}");
@@ -77,13 +82,13 @@ fn saves_on_every_heartbeat_do_not_hide_an_old_vote() {
 
 #[test]
 fn the_slot_has_one_counter_and_all_clients_find_it() {
-    loses::<Copies>(
+    loses::<LosslessFailoverWorld>(
         "odd and even tickets",
         launch::<odd_even::Process>,
         Safe,
         "does not go back\nhas ticket 2",
     );
-    loses::<Copies>(
+    loses::<LosslessFailoverWorld>(
         "no redirection",
         launch::<Votes<NO_REDIRECTION>>,
         Live,
@@ -93,14 +98,19 @@ fn the_slot_has_one_counter_and_all_clients_find_it() {
 
 #[test]
 fn long_storms_find_designs_that_forget_or_run_out() {
-    loses_when_long::<Copies>("a bounded backlog", launch::<Votes<BOUNDED_BACKLOG>>, Live, "has died\nOwn {");
-    loses_when_long::<Copies>(
+    loses_when_long::<LosslessFailoverWorld>(
+        "a bounded backlog",
+        launch::<Votes<BOUNDED_BACKLOG>>,
+        Live,
+        "has died\nOwn {",
+    );
+    loses_when_long::<LosslessFailoverWorld>(
         "a candidate gives up",
         launch::<Votes<GIVES_UP>>,
         Live,
         "all clients find it\nAsk {",
     );
-    loses_when_long::<Copies>(
+    loses_when_long::<LosslessFailoverWorld>(
         "every sale needs node 2",
         launch::<Votes<FIXED_WITNESS>>,
         Live,
@@ -112,7 +122,7 @@ fn long_storms_find_designs_that_forget_or_run_out() {
 fn alternative_designs_have_the_scores_and_costs_shown_in_the_book() {
     let redis =
         format!("as Redis Cluster does it: in {} of 200 storms a ticket is sold twice", unsafe_storms());
-    compare::<Copies>(
+    compare::<LosslessFailoverWorld>(
         "better-copy",
         "Failover without duplicate tickets: four designs",
         &[
@@ -127,8 +137,8 @@ fn alternative_designs_have_the_scores_and_costs_shown_in_the_book() {
 /// Counts the storms in which the model of Redis breaks the promise.
 fn unsafe_storms() -> usize {
     let breaks = |seed: &u64| {
-        let schedule = Copies::schedule(&mut Rng::new(*seed));
-        let run = run::<Copies>(launch::<redis::Process>, *seed, &schedule, None, None);
+        let schedule = LosslessFailoverWorld::schedule(&mut Rng::new(*seed));
+        let run = run::<LosslessFailoverWorld>(launch::<redis::Process>, *seed, &schedule, None, None);
         matches!(run.end, End::Lost(Lost { star: Safe, .. }))
     };
     (0..200).filter(breaks).count()

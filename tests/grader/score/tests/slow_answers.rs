@@ -12,7 +12,7 @@ use core_types::{Broken, Millis};
 use design::one_leader::OneLeader;
 use design::{Id, Io, Member, launch};
 use libtest_mimic::{Arguments, Failed, Trial};
-use score::storm::{self, tasks::one_leader::Sentinels};
+use score::storm::{self, tasks::one_leader::OneLeaderWorld};
 use score::{Check, Lab, Task};
 use trace::Trace;
 
@@ -80,7 +80,7 @@ fn main() -> ExitCode {
     let _connection = address.map(|address| TcpStream::connect(address).expect("the test listens"));
     // This repeats the storms, so the score outlasts the test on any machine.
     let judge = |request, begin: &mut dyn FnMut(u64)| loop {
-        storm::judge::<Sentinels>(launch::<Idle>, request, begin);
+        storm::judge::<OneLeaderWorld>(launch::<Idle>, request, begin);
     };
     score::main(Lab {
         id: 9,

@@ -231,7 +231,7 @@ impl<const BEAT: u64> Member for Turns<BEAT> {
 
 fn task<M: Member<Task = OneLeader> + 'static>() -> Option<score::Task> {
     let judge = |request, begin: &mut dyn FnMut(u64)| {
-        score::storm::judge::<score::storm::tasks::one_leader::Sentinels>(launch::<M>, request, begin)
+        score::storm::judge::<score::storm::tasks::one_leader::OneLeaderWorld>(launch::<M>, request, begin)
     };
     Some(score::Task { judge, yours: "const NAME: &'static str; // not a static", starter: "given" })
 }

@@ -80,10 +80,10 @@ pub enum Disruption {
     /// happened. `after` is the delay until it restarts.
     Crash { member: Id, steps: usize, after: Millis },
     /// The member crashes repeatedly, during or right after its calls, and restarts at once each time.
-    CrashLoop { member: Id, lasts: Millis },
+    CrashRepeatedly { member: Id, lasts: Millis },
     /// One crash of a loop: the member crashes in its next call with effects, after `skip` such calls. Unlike
     /// with `Crash`, all effects may happen first. Shrinking uses this to keep only the crashes that matter.
-    LoopCrash { member: Id, skip: usize, steps: usize, after: Millis },
+    CrashInCall { member: Id, skip: usize, steps: usize, after: Millis },
     /// The member is paused.
     Pause { member: Id, lasts: Millis },
     /// Messages from `from` to `to` are lost. With `both`, so are those in the other direction.
@@ -102,8 +102,8 @@ impl Disruption {
     pub(crate) fn duration(&mut self) -> &mut Millis {
         match self {
             Disruption::Crash { after: time, .. }
-            | Disruption::LoopCrash { after: time, .. }
-            | Disruption::CrashLoop { lasts: time, .. }
+            | Disruption::CrashInCall { after: time, .. }
+            | Disruption::CrashRepeatedly { lasts: time, .. }
             | Disruption::Pause { lasts: time, .. }
             | Disruption::Cut { lasts: time, .. }
             | Disruption::Slow { lasts: time, .. }
@@ -114,7 +114,7 @@ impl Disruption {
 
     /// Whether this is a crash whose moment depends on the effects of the design's calls.
     pub(crate) fn counts_effects(self) -> bool {
-        matches!(self, Disruption::Crash { steps: 1.., .. } | Disruption::LoopCrash { .. })
+        matches!(self, Disruption::Crash { steps: 1.., .. } | Disruption::CrashInCall { .. })
     }
 
     /// This fault with another duration.
@@ -152,8 +152,8 @@ impl Disruption {
     fn sides(&mut self) -> Vec<&mut Members> {
         match self {
             Disruption::Crash { .. }
-            | Disruption::LoopCrash { .. }
-            | Disruption::CrashLoop { .. }
+            | Disruption::CrashInCall { .. }
+            | Disruption::CrashRepeatedly { .. }
             | Disruption::Pause { .. } => Vec::new(),
             Disruption::Cut { from, to, .. }
             | Disruption::Slow { from, to, .. }
@@ -230,7 +230,7 @@ impl fmt::Display for Described<'_> {
                 write!(f, "{} crashes, and starts again after {after}", self.1[*member])
             }
             Disruption::Crash { member, steps, after }
-            | Disruption::LoopCrash { member, steps, after, .. } => {
+            | Disruption::CrashInCall { member, steps, after, .. } => {
                 let uses = if *steps == 1 { "one use" } else { "a few uses" };
                 write!(
                     f,
@@ -238,7 +238,7 @@ impl fmt::Display for Described<'_> {
                     self.1[*member]
                 )
             }
-            Disruption::CrashLoop { member, lasts } => {
+            Disruption::CrashRepeatedly { member, lasts } => {
                 write!(f, "for {lasts}, {} crashes repeatedly, and restarts at once", self.1[*member])
             }
             Disruption::Pause { member, lasts } => write!(f, "{} pauses for {lasts}", self.1[*member]),

@@ -279,7 +279,7 @@ impl<W: World> Play<'_, W> {
     fn disrupt(&mut self, disruption: Disruption) -> Result<(), End> {
         let now = self.context.now;
         // A crash is recorded when it happens.
-        let is_crash = matches!(disruption, Disruption::Crash { .. } | Disruption::LoopCrash { .. });
+        let is_crash = matches!(disruption, Disruption::Crash { .. } | Disruption::CrashInCall { .. });
         if let Some(trace) = self.trace.as_deref_mut().filter(|_| !is_crash) {
             trace.fault(
                 now,
@@ -288,11 +288,13 @@ impl<W: World> Play<'_, W> {
         }
         match disruption {
             Disruption::Crash { member, steps: 0, after } => self.crash(member, after, &[])?,
-            Disruption::LoopCrash { member, skip, steps, after } => {
+            Disruption::CrashInCall { member, skip, steps, after } => {
                 self.hosts[member].loop_crash = Some((skip, steps, after));
             }
             Disruption::Crash { member, steps, after } => self.hosts[member].crash = Some((steps, after)),
-            Disruption::CrashLoop { member, lasts } => self.hosts[member].loops_until = self.until(lasts),
+            Disruption::CrashRepeatedly { member, lasts } => {
+                self.hosts[member].loops_until = self.until(lasts)
+            }
             Disruption::Pause { member, lasts } => {
                 let until = self.until(lasts);
                 self.hosts[member].paused = until;
@@ -498,7 +500,7 @@ impl<W: World> Play<'_, W> {
             };
             crash = rng.chance(LOOP_CRASHES).then(|| (steps, Millis(rng.between(1, 5))));
             if let Some((steps, after)) = crash {
-                self.loop_crashes.push((now, Disruption::LoopCrash { member, skip, steps, after }));
+                self.loop_crashes.push((now, Disruption::CrashInCall { member, skip, steps, after }));
             }
         }
         let undone = effects.split_off(crash.map_or(usize::MAX, |(steps, _)| steps).min(effects.len()));

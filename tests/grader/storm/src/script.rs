@@ -213,13 +213,13 @@ impl<W: World> Script<W> {
     #[track_caller]
     pub fn crash_in_call(&mut self, member: &str, skip: usize, effects: usize) -> Fault<'_> {
         let member = Self::crashing(member);
-        self.add(Disruption::LoopCrash { member, skip, steps: effects, after: AT_ONCE })
+        self.add(Disruption::CrashInCall { member, skip, steps: effects, after: AT_ONCE })
     }
 
     /// The member crashes in about every fourth call, and restarts at once each time.
     #[track_caller]
     pub fn crash_repeatedly(&mut self, member: &str) -> Fault<'_> {
-        self.add(Disruption::CrashLoop { member: Self::crashing(member), lasts: self.end() })
+        self.add(Disruption::CrashRepeatedly { member: Self::crashing(member), lasts: self.end() })
     }
 
     /// Ends all faults: links work again, and paused or crashed members run again. A crash during a call is

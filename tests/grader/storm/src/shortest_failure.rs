@@ -85,7 +85,7 @@ impl<'a> Trials<'a> {
         let mut schedule = self.storm.schedule.clone();
         if !run.loop_crashes.is_empty() {
             let mut single = schedule.clone();
-            single.retain(|timed| !matches!(timed.act, Act::Disruption(Disruption::CrashLoop { .. })));
+            single.retain(|timed| !matches!(timed.act, Act::Disruption(Disruption::CrashRepeatedly { .. })));
             single.extend(run.loop_crashes.iter().map(|(at, crash)| fault(*at, *crash)));
             if self.failing(&single).is_some() {
                 schedule = single;

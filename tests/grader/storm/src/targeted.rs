@@ -54,8 +54,9 @@ pub(crate) fn harden<R>(
         _ => {
             let chance = 300 / members.len() as u64;
             let victims = members.filter(|member| *member == victim || rng.below(100) < chance);
-            schedule
-                .extend(victims.map(|member| fault(early, Disruption::CrashLoop { member, lasts: long })));
+            schedule.extend(
+                victims.map(|member| fault(early, Disruption::CrashRepeatedly { member, lasts: long })),
+            );
         }
     }
     sort_by_time(&mut schedule);

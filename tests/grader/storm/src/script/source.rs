@@ -79,10 +79,10 @@ fn fault(mut disruption: Disruption, names: &[String]) -> Option<String> {
         Disruption::Crash { member, steps, .. } => {
             format!("crash_after_effects({:?}, {steps})", names[member])
         }
-        Disruption::LoopCrash { member, skip, steps, .. } => {
+        Disruption::CrashInCall { member, skip, steps, .. } => {
             format!("crash_in_call({:?}, {skip}, {steps})", names[member])
         }
-        Disruption::CrashLoop { member, .. } => format!("crash_repeatedly({:?})", names[member]),
+        Disruption::CrashRepeatedly { member, .. } => format!("crash_repeatedly({:?})", names[member]),
         Disruption::Pause { member, .. } => format!("pause({:?})", names[member]),
         Disruption::Cut { from, to, both: true, .. }
             if side(to)? == side(from.others()).unwrap_or_default() =>

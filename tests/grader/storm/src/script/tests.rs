@@ -5,15 +5,15 @@ use design::{catch_up, live_migration, replica_sync};
 
 use super::*;
 use crate::FIRST_TARGETED;
-use crate::tasks::catch_up::Promotions;
-use crate::tasks::failure_detection::Watchers;
-use crate::tasks::failure_gossip::Hundred;
-use crate::tasks::live_migration::Houses;
-use crate::tasks::lossless_failover::Copies;
-use crate::tasks::minimal_movement::Clients;
-use crate::tasks::one_leader::Sentinels;
-use crate::tasks::replica_sync::Pair;
-use crate::tasks::thirty_replicas::Replicas;
+use crate::tasks::catch_up::CatchUpWorld;
+use crate::tasks::failure_detection::FailureDetectionWorld;
+use crate::tasks::failure_gossip::FailureGossipWorld;
+use crate::tasks::live_migration::LiveMigrationWorld;
+use crate::tasks::lossless_failover::LosslessFailoverWorld;
+use crate::tasks::minimal_movement::MinimalMovementWorld;
+use crate::tasks::one_leader::OneLeaderWorld;
+use crate::tasks::replica_sync::ReplicaSyncWorld;
+use crate::tasks::thirty_replicas::ThirtyReplicasWorld;
 
 #[track_caller]
 fn assert_refused<W: World>(error: &str, steps: fn(&mut Script<W>)) {
@@ -25,36 +25,41 @@ fn assert_refused<W: World>(error: &str, steps: fn(&mut Script<W>)) {
 
 #[test]
 fn a_wrong_name_gets_the_list_of_members() {
-    assert_refused::<Pair>(r#"no member "slave". The members are "master", "replica"."#, |storm| {
-        storm.isolate("master, slave");
-    });
-    assert_refused::<Hundred>(r#"The members are "node 0", "node 1", … "node 99"."#, |storm| {
+    assert_refused::<ReplicaSyncWorld>(
+        r#"no member "slave". The members are "master", "replica"."#,
+        |storm| {
+            storm.isolate("master, slave");
+        },
+    );
+    assert_refused::<FailureGossipWorld>(r#"The members are "node 0", "node 1", … "node 99"."#, |storm| {
         storm.pause("node 100");
     });
-    assert_refused::<Copies>(r#"only one of "node 0", "node 1", "node 2""#, |storm| {
+    assert_refused::<LosslessFailoverWorld>(r#"only one of "node 0", "node 1", "node 2""#, |storm| {
         storm.crash("everybody");
     });
-    assert_refused::<Pair>(r#"You can crash "replica""#, |storm| _ = storm.crash_repeatedly("master"));
+    assert_refused::<ReplicaSyncWorld>(r#"You can crash "replica""#, |storm| {
+        _ = storm.crash_repeatedly("master")
+    });
 }
 
 #[test]
 fn a_step_without_any_effect_is_refused() {
-    assert_refused::<Pair>("no fault to heal", |storm| {
+    assert_refused::<ReplicaSyncWorld>("no fault to heal", |storm| {
         storm.isolate("replica").lasting(5);
         storm.wait(5);
         storm.heal();
     });
-    assert_refused::<Pair>("Put `storm.wait(…)` before", |storm| {
+    assert_refused::<ReplicaSyncWorld>("Put `storm.wait(…)` before", |storm| {
         storm.isolate("replica");
         storm.heal();
     });
-    assert_refused::<Pair>("nobody is on the other side", |storm| _ = storm.isolate("everybody"));
-    assert_refused::<Pair>("begin with `storm.seed(1500000)`", |storm| storm.wait(9000));
-    assert_refused::<Pair>("the storm ends at", |storm| {
+    assert_refused::<ReplicaSyncWorld>("nobody is on the other side", |storm| _ = storm.isolate("everybody"));
+    assert_refused::<ReplicaSyncWorld>("begin with `storm.seed(1500000)`", |storm| storm.wait(9000));
+    assert_refused::<ReplicaSyncWorld>("the storm ends at", |storm| {
         storm.wait(8000);
         storm.pause("replica");
     });
-    assert_refused::<Pair>("must be the first step", |storm| {
+    assert_refused::<ReplicaSyncWorld>("must be the first step", |storm| {
         storm.wait(1);
         storm.seed(1);
     });
@@ -62,21 +67,21 @@ fn a_step_without_any_effect_is_refused() {
 
 #[test]
 fn a_request_that_the_task_excludes_is_refused() {
-    assert_refused::<Pair>("only to \"master\"", |storm| {
+    assert_refused::<ReplicaSyncWorld>("only to \"master\"", |storm| {
         storm.request("replica", replica_sync::Request::Delete('a'));
     });
-    assert_refused::<Promotions>("its own number", |storm| {
+    assert_refused::<CatchUpWorld>("its own number", |storm| {
         storm.request("node 0", catch_up::Request::Write(catch_up::Write::new('a', 1)));
         storm.request("node 0", catch_up::Request::Write(catch_up::Write::new('b', 1)));
     });
-    assert_refused::<Houses>("the keys are 0 to 5", |storm| {
+    assert_refused::<LiveMigrationWorld>("the keys are 0 to 5", |storm| {
         storm.request("node 0", live_migration::Request::Incr(1, 6));
     });
 }
 
 #[test]
 fn heal_ends_only_the_faults_that_are_active() {
-    let mut storm = Script::<Copies>::new();
+    let mut storm = Script::<LosslessFailoverWorld>::new();
     storm.pause("node 0").lasting(50);
     storm.crash_after_effects("node 1", 1).lasting(900);
     storm.wait(100);
@@ -97,9 +102,12 @@ fn heal_ends_only_the_faults_that_are_active() {
 fn a_request_is_written_as_the_expression_that_makes_it() {
     use catch_up::Request;
     use design::minimal_movement::Server;
-    assert_eq!(Promotions::source(&Request::Follow(2)), "Request::Follow(2)");
+    assert_eq!(CatchUpWorld::source(&Request::Follow(2)), "Request::Follow(2)");
     let servers = vec![Server { id: 1, size: 8 }, Server { id: 2, size: 4 }];
-    assert_eq!(Clients::source(&servers), "vec![Server { id: 1, size: 8 }, Server { id: 2, size: 4 }]");
+    assert_eq!(
+        MinimalMovementWorld::source(&servers),
+        "vec![Server { id: 1, size: 8 }, Server { id: 2, size: 4 }]"
+    );
 }
 
 /// Otherwise the test that a verdict offers would be refused.
@@ -120,7 +128,7 @@ fn the_steps_of_the_scores_own_storms_are_allowed() {
                 match act {
                     Act::Request(to, request) => storm.request(&W::name(to), request),
                     Act::Disruption(
-                        Disruption::Crash { member, .. } | Disruption::CrashLoop { member, .. },
+                        Disruption::Crash { member, .. } | Disruption::CrashRepeatedly { member, .. },
                     ) => {
                         storm.crash(&W::name(member));
                     }
@@ -130,13 +138,13 @@ fn the_steps_of_the_scores_own_storms_are_allowed() {
             }
         }
     }
-    check::<Pair>();
-    check::<Promotions>();
-    check::<Replicas>();
-    check::<Watchers>();
-    check::<Sentinels>();
-    check::<Clients>();
-    check::<Hundred>();
-    check::<Houses>();
-    check::<Copies>();
+    check::<ReplicaSyncWorld>();
+    check::<CatchUpWorld>();
+    check::<ThirtyReplicasWorld>();
+    check::<FailureDetectionWorld>();
+    check::<OneLeaderWorld>();
+    check::<MinimalMovementWorld>();
+    check::<FailureGossipWorld>();
+    check::<LiveMigrationWorld>();
+    check::<LosslessFailoverWorld>();
 }

@@ -17,16 +17,16 @@ use crate::{
 /// Three members, one of them the master. An operator sometimes promotes another member, and reconfigures the
 /// rest with a delay. Clients write to the member that they consider the master.
 #[derive(Default)]
-pub struct Promotions {
+pub struct CatchUpWorld {
     master: Id,
     /// Whether the master has not been told yet that it leads. Until then, it may lose data like any replica.
     is_unaware: bool,
     /// The data that the master last reported, which it must not lose.
     committed: Vec<Write>,
     /// The data that each member last reported, even if it is down now.
-    shown: [Vec<Write>; Promotions::MEMBERS],
+    shown: [Vec<Write>; CatchUpWorld::MEMBERS],
     /// Which members have reported nothing since their last crash.
-    is_silent: [bool; Promotions::MEMBERS],
+    is_silent: [bool; CatchUpWorld::MEMBERS],
     /// Whether the first master has crashed or been replaced. Until then, it leads without being told.
     is_first_term_over: bool,
     /// The writes that the master has received since it was last told to lead, and must append.
@@ -34,11 +34,11 @@ pub struct Promotions {
     /// The (write, member) pairs in which the member knew that it was a replica, and must ignore the write.
     misdirected: BTreeSet<(u32, Id)>,
     /// The master that the operator has configured for each member.
-    ordered: [Option<Id>; Promotions::MEMBERS],
+    ordered: [Option<Id>; CatchUpWorld::MEMBERS],
     /// For each write, the writes before it, the first member that reported it, and the report's number.
     before: BTreeMap<u32, (Vec<Write>, Id, usize)>,
     /// The number of each member's last report.
-    last_report: [usize; Promotions::MEMBERS],
+    last_report: [usize; CatchUpWorld::MEMBERS],
     /// All (write, member) pairs that were ever reported.
     had: BTreeSet<(u32, Id)>,
     quiet: Quiet,
@@ -74,13 +74,13 @@ const MISSED_TERMS: u32 = 40;
 const ACCEPTS: &str = "A master accepts what clients write.";
 
 /// The wake-up token for a write. Smaller tokens are IDs of members that the operator must reconfigure.
-const WRITE: u64 = Promotions::MEMBERS as u64;
+const WRITE: u64 = CatchUpWorld::MEMBERS as u64;
 
 impl Judged for CatchUp {
-    type World = Promotions;
+    type World = CatchUpWorld;
 }
 
-impl World for Promotions {
+impl World for CatchUpWorld {
     type Task = CatchUp;
 
     const MEMBERS: usize = 3;
@@ -318,7 +318,7 @@ impl World for Promotions {
     }
 }
 
-impl Promotions {
+impl CatchUpWorld {
     fn promote(&mut self, member: Id, context: &mut Context<Request>) {
         self.master = member;
         self.end_term();
@@ -463,7 +463,7 @@ fn with_requests(
     let promotion = |(at, to): &(Millis, Id)| Timed { at: *at, act: Act::Request(*to, Request::Lead) };
     schedule.extend(masters[1..].iter().map(promotion));
     let mut times = vec![(Millis::ZERO, FILLED); EARLY];
-    times.resize(WRITES, (FILLED, Promotions::STORM));
+    times.resize(WRITES, (FILLED, CatchUpWorld::STORM));
     let mut times: Vec<_> = times.into_iter().map(|(from, to)| Millis(rng.between(from.0, to.0))).collect();
     times.sort();
     for (number, at) in (1..).zip(times) {

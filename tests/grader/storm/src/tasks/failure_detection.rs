@@ -15,9 +15,9 @@ type Nothing = <FailureDetection as Task>::Request;
 /// A master and five sentinels. During the storm, two sentinels have faults. After it, the master and two
 /// sentinels are killed. In some storms without costs, one of these two restarts at once.
 #[derive(Default)]
-pub struct Watchers {
+pub struct FailureDetectionWorld {
     /// Which members report the master as dead.
-    down: [bool; Watchers::MEMBERS],
+    down: [bool; FailureDetectionWorld::MEMBERS],
     false_alarms: u64,
     /// The span from the start of the master's pause to the last false alarm, and the end of that pause.
     false_alarm: (Span, Millis),
@@ -42,10 +42,10 @@ const MAX_DELAY: Millis = Millis(900);
 const LONG_PAUSE: Millis = Millis(60_000);
 
 impl Judged for FailureDetection {
-    type World = Watchers;
+    type World = FailureDetectionWorld;
 }
 
-impl World for Watchers {
+impl World for FailureDetectionWorld {
     type Task = FailureDetection;
 
     const MEMBERS: usize = 6;
@@ -109,7 +109,7 @@ impl World for Watchers {
             let from: Members = pair.into_iter().collect();
             storm.push(fault(at, Disruption::Cut { from, to: from.others(), both: true, lasts }));
         } else {
-            storm.extend(pair.map(|member| fault(at, Disruption::CrashLoop { member, lasts })));
+            storm.extend(pair.map(|member| fault(at, Disruption::CrashRepeatedly { member, lasts })));
         }
         if rng.chance(20) {
             storm = votes_far_apart(pair, rng);
@@ -258,7 +258,7 @@ impl World for Watchers {
     }
 }
 
-impl Watchers {
+impl FailureDetectionWorld {
     /// The running sentinels that do not report the master as dead.
     fn unaware(&self, context: &Context<Nothing>) -> Vec<Id> {
         (1..Self::MEMBERS).filter(|sentinel| context.up[*sentinel] && !self.down[*sentinel]).collect()
@@ -273,7 +273,10 @@ fn false_report(by: Id, verb: &str, context: &Context<Nothing>) -> Lost {
             context.now.since(back)
         ),
     };
-    let seen = format!("{} {verb} that the master is dead, but it is running{pause}", Watchers::name(by));
+    let seen = format!(
+        "{} {verb} that the master is dead, but it is running{pause}",
+        FailureDetectionWorld::name(by)
+    );
     Lost::safe("No sentinel reports a running master as dead.", seen).about([by])
 }
 
@@ -284,12 +287,12 @@ fn votes_far_apart(pair: [Id; 2], rng: &mut Rng) -> Vec<Timed<Nothing>> {
     let cut = |at, from, to, lasts| fault(at, Disruption::Cut { from, to, both: true, lasts });
     let [first, second] = pair.map(Members::one);
     let pair = Members::from_iter(pair);
-    let trio = pair.grown(3, Members::one(MASTER).others(), Watchers::MEMBERS, rng);
+    let trio = pair.grown(3, Members::one(MASTER).others(), FailureDetectionWorld::MEMBERS, rng);
     vec![
         fault(at, Disruption::Pause { member: MASTER, lasts }),
         cut(at, pair, trio.others(), lasts),
         cut(at, first, second, lasts + GRACE + Millis(rng.below(2000))),
-        cut(at + lasts, pair, pair.others(), Watchers::STORM),
+        cut(at + lasts, pair, pair.others(), FailureDetectionWorld::STORM),
     ]
 }
 
@@ -299,7 +302,7 @@ fn queued_opinions(pair: [Id; 2], rng: &mut Rng) -> Vec<Timed<Nothing>> {
     let (at, lasts) = (Millis(rng.between(3000, 5000)), Millis(rng.between(5500, 7000)));
     let (from, to) = (Members::one(MASTER), Members::from_iter(pair));
     let mut storm = vec![
-        fault(Millis::ZERO, Disruption::Cut { from, to, both: false, lasts: Watchers::STORM }),
+        fault(Millis::ZERO, Disruption::Cut { from, to, both: false, lasts: FailureDetectionWorld::STORM }),
         fault(at, Disruption::Pause { member: MASTER, lasts }),
     ];
     for member in pair {

@@ -16,7 +16,7 @@ use crate::{
 
 /// A hundred nodes, some of which die in the storm. Each death has one witness, which is replaced if it dies.
 #[derive(Default)]
-pub struct Hundred {
+pub struct FailureGossipWorld {
     /// The witness of each dead node.
     deaths: BTreeMap<Id, Id>,
     /// The current reports, as (dead node, reporting node).
@@ -45,10 +45,10 @@ const LONG_DEATHS: usize = 20;
 const ALL_SHOULD_KNOW: u64 = 1000;
 
 impl Judged for FailureGossip {
-    type World = Hundred;
+    type World = FailureGossipWorld;
 }
 
-impl World for Hundred {
+impl World for FailureGossipWorld {
     type Task = FailureGossip;
 
     const MEMBERS: usize = 100;
@@ -218,7 +218,7 @@ impl World for Hundred {
     }
 }
 
-impl Hundred {
+impl FailureGossipWorld {
     /// Returns a violation if some running node does not report some dead node.
     fn unaware(&self, context: &Context<Dead>) -> Option<Lost> {
         self.deaths.iter().find_map(|(dead, witness)| {

@@ -18,7 +18,7 @@ use crate::{
 /// first. After a long storm, node 0 is switched off before any client asks, so no request can help a key
 /// move.
 #[derive(Default)]
-pub struct Houses {
+pub struct LiveMigrationWorld {
     /// The first reply for each key and value.
     first_replies: BTreeMap<(Key, u64), Reply>,
     /// The number of requests for each key.
@@ -80,7 +80,7 @@ const ORDER: u64 = 0;
 const ASK_FOR_ALL: u64 = 1;
 const NEXT_CLIENT: u64 = 2;
 
-impl Houses {
+impl LiveMigrationWorld {
     /// The source and the target of the current migration.
     fn addresses(&self) -> (Id, Id) {
         if self.left_at.is_some() { (1, 2) } else { (0, 1) }
@@ -161,10 +161,10 @@ fn orders(storm_end: Millis) -> Vec<Timed<Request>> {
 }
 
 impl Judged for LiveMigration {
-    type World = Houses;
+    type World = LiveMigrationWorld;
 }
 
-impl World for Houses {
+impl World for LiveMigrationWorld {
     type Task = LiveMigration;
 
     const MEMBERS: usize = 3;

@@ -18,7 +18,7 @@ use crate::{
 /// Three replicas of one slot, and clients that buy tickets. After the storm, the owner is killed. After a
 /// long storm, the node that got the first request is killed instead, whatever its role.
 #[derive(Default)]
-pub struct Copies {
+pub struct LosslessFailoverWorld {
     sales: BTreeMap<u64, Sale>,
     clients: BTreeMap<Client, Purchase>,
     /// The number of ticket requests so far.
@@ -80,11 +80,11 @@ const PARTIAL_CUTS: u64 = 3;
 const BURST: Millis = Millis(400);
 
 /// Wake-up tokens. Tokens below these are node IDs: a client should now send a request to that node.
-const ALL_HAVE_TICKETS: u64 = Copies::MEMBERS as u64;
+const ALL_HAVE_TICKETS: u64 = LosslessFailoverWorld::MEMBERS as u64;
 const TRY_AGAIN: u64 = ALL_HAVE_TICKETS + 1;
 const RESTART: u64 = TRY_AGAIN + 1;
 
-impl Copies {
+impl LosslessFailoverWorld {
     fn ask(&mut self, node: Id, client: Client, context: &mut Context<Incr>) {
         self.clients.insert(client, Purchase { since: context.now, sent_to: Vec::new(), sale: None });
         context.ask(node, Incr(client));
@@ -163,20 +163,20 @@ fn power_failure(at: Millis, rng: &mut Rng) -> Vec<Timed<Incr>> {
         let disruption = Disruption::Crash { member, steps, after: Millis(after) };
         Timed { at: at + Millis(rng.below(10)), act: Act::Disruption(disruption) }
     };
-    (0..Copies::MEMBERS).map(crash).collect()
+    (0..LosslessFailoverWorld::MEMBERS).map(crash).collect()
 }
 
 /// A partial partition: two nodes cannot reach each other, but both reach the third.
 fn partial_cut(third: Id, lasts: Millis) -> Disruption {
-    let [from, to] = [1, 2].map(|next| Members::one((third + next) % Copies::MEMBERS));
+    let [from, to] = [1, 2].map(|next| Members::one((third + next) % LosslessFailoverWorld::MEMBERS));
     Disruption::Cut { from, to, both: true, lasts }
 }
 
 impl Judged for LosslessFailover {
-    type World = Copies;
+    type World = LosslessFailoverWorld;
 }
 
-impl World for Copies {
+impl World for LosslessFailoverWorld {
     type Task = LosslessFailover;
 
     const MEMBERS: usize = 3;
@@ -243,7 +243,7 @@ impl World for Copies {
         // From the start, two nodes are partitioned from each other, and the third node keeps crashing.
         schedule.retain(|timed| matches!(timed.act, Act::Request(..)));
         let (member, lasts) = (rng.below(Self::MEMBERS as u64) as Id, Self::STORM);
-        let faults = [partial_cut(member, lasts), Disruption::CrashLoop { member, lasts }];
+        let faults = [partial_cut(member, lasts), Disruption::CrashRepeatedly { member, lasts }];
         faults.into_iter().map(|disruption| fault(Millis::ZERO, disruption)).chain(schedule).collect()
     }
 

@@ -13,11 +13,11 @@ use crate::{
 
 /// Clients that learn of changes at different times. After the storm, they must agree after each change.
 #[derive(Default)]
-pub struct Clients {
+pub struct MinimalMovementWorld {
     /// Each client's mapping of keys to servers.
-    places: [Option<KeyPlacement>; Clients::MEMBERS],
+    places: [Option<KeyPlacement>; MinimalMovementWorld::MEMBERS],
     /// The number of each client's last report.
-    last_report: [usize; Clients::MEMBERS],
+    last_report: [usize; MinimalMovementWorld::MEMBERS],
     pool: Pool,
     /// The settled state after each change.
     quiet: Vec<Quiet>,
@@ -52,10 +52,10 @@ const SIZES: [u64; 8] = [2, 8, 4, 6, 2, 8, 3, 5];
 const SAME: &str = "After the faults, all clients send a key to the same server, and that server exists.";
 
 impl Judged for MinimalMovement {
-    type World = Clients;
+    type World = MinimalMovementWorld;
 }
 
-impl World for Clients {
+impl World for MinimalMovementWorld {
     type Task = MinimalMovement;
 
     const MEMBERS: usize = 2;
@@ -220,7 +220,7 @@ impl World for Clients {
     }
 }
 
-impl Clients {
+impl MinimalMovementWorld {
     /// Sends the server list to each client after a random delay, and schedules the check.
     fn spread(context: &mut Context<Vec<Server>>) {
         for client in 1..=Self::MEMBERS as u64 {

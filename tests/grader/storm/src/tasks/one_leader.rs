@@ -18,14 +18,14 @@ type Nothing = <OneLeader as Task>::Request;
 /// Five sentinels. After the storm, the leader is killed. After a targeted storm, its successor is killed
 /// too.
 #[derive(Default)]
-pub struct Sentinels {
+pub struct OneLeaderWorld {
     /// For each epoch, the first reported leader, the member that reported it, and the report's number.
     leaders: BTreeMap<u64, (Id, Id, usize)>,
     /// The last report of each running member.
-    views: [Option<Leader>; Sentinels::MEMBERS],
+    views: [Option<Leader>; OneLeaderWorld::MEMBERS],
     /// Each running member's report with the greatest epoch since it started, and the report's number. A
     /// design need not save its epoch, so a crash clears this.
-    newest: [Option<(Leader, usize)>; Sentinels::MEMBERS],
+    newest: [Option<(Leader, usize)>; OneLeaderWorld::MEMBERS],
     killed_at: Option<Millis>,
     /// When all agreed on the first leader's successor, that successor, and the report's number.
     replaced: Option<(Millis, Leader, usize)>,
@@ -45,7 +45,7 @@ const THIRD_LEADER: Millis = Millis(15_000);
 const FIRST_DEATH: u64 = 0;
 const SECOND_DEATH: u64 = 1;
 
-impl Sentinels {
+impl OneLeaderWorld {
     /// The leader that all running members agree on, if it is running too.
     fn agreed(&self, up: &[bool]) -> Option<Leader> {
         let mut views = self.views.iter().zip(up).filter(|(_, up)| **up).map(|(view, _)| *view);
@@ -86,10 +86,10 @@ impl Sentinels {
 }
 
 impl Judged for OneLeader {
-    type World = Sentinels;
+    type World = OneLeaderWorld;
 }
 
-impl World for Sentinels {
+impl World for OneLeaderWorld {
     type Task = OneLeader;
 
     const MEMBERS: usize = 5;
@@ -125,8 +125,9 @@ impl World for Sentinels {
         let first = rng.below(Self::MEMBERS as u64) as Id;
         let members = [0, 1, 2].map(|next| (first + next) % Self::MEMBERS);
         let (majority, lasts) = (Members::from_iter(members), Self::STORM);
-        let mut storm =
-            Vec::from(members.map(|member| fault(Millis::ZERO, Disruption::CrashLoop { member, lasts })));
+        let mut storm = Vec::from(
+            members.map(|member| fault(Millis::ZERO, Disruption::CrashRepeatedly { member, lasts })),
+        );
         let by = Millis(rng.between(500, 1000));
         storm
             .push(fault(Millis::ZERO, Disruption::Slow { from: majority.others(), to: majority, by, lasts }));
@@ -151,7 +152,7 @@ impl World for Sentinels {
             _ => {
                 let crash = |member| match member == absent {
                     true => Disruption::Crash { member, steps: 0, after: lasts },
-                    false => Disruption::CrashLoop { member, lasts },
+                    false => Disruption::CrashRepeatedly { member, lasts },
                 };
                 (0..Self::MEMBERS).map(|member| fault(at, crash(member))).collect()
             }
@@ -261,7 +262,7 @@ impl World for Sentinels {
     }
 }
 
-impl Sentinels {
+impl OneLeaderWorld {
     fn seen(&self, context: &Context<Nothing>) -> String {
         let views = self.views.iter().enumerate().map(|(member, view)| match view {
             _ if !context.up[member] => format!("node {member} is down"),

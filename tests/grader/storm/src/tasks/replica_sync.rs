@@ -14,7 +14,7 @@ use crate::{
 
 /// A master that never crashes, and a replica that sometimes does.
 #[derive(Default)]
-pub struct Pair {
+pub struct ReplicaSyncWorld {
     /// Every state of the master's data, oldest first. The initial state is empty.
     had: Vec<Data>,
     /// The data that the replica last reported. A crash empties it.
@@ -44,10 +44,10 @@ const MISSED: u32 = 1280;
 const TRANSFER: Millis = Millis(10_000);
 
 impl Judged for ReplicaSync {
-    type World = Pair;
+    type World = ReplicaSyncWorld;
 }
 
-impl World for Pair {
+impl World for ReplicaSyncWorld {
     type Task = ReplicaSync;
 
     const MEMBERS: usize = 2;
@@ -247,7 +247,7 @@ impl World for Pair {
     }
 }
 
-impl Pair {
+impl ReplicaSyncWorld {
     fn now(&self) -> Data {
         self.had.last().cloned().unwrap_or_default()
     }

@@ -13,15 +13,15 @@ use crate::{
 
 /// A master and thirty replicas. After the storm, the replica that sends the most is killed.
 #[derive(Default)]
-pub struct Replicas {
+pub struct ThirtyReplicasWorld {
     /// The clients' writes that the master has not added yet.
     pending: Vec<Written>,
     /// The master's writes.
     history: Vec<Written>,
     /// How many of those writes each member has.
-    copies: [usize; Replicas::MEMBERS],
+    copies: [usize; ThirtyReplicasWorld::MEMBERS],
     /// For each member, the numbers of the reports with which it added them.
-    added: [Vec<usize>; Replicas::MEMBERS],
+    added: [Vec<usize>; ThirtyReplicasWorld::MEMBERS],
     /// Writes since the storm.
     calm_writes: u32,
     /// The time of the last write after the storm, or else the end of the storm.
@@ -61,10 +61,10 @@ const COPY: &str = "A replica's copy is what the master has, from the first writ
 const ACCEPTS: &str = "The master adds every write of a client.";
 
 impl Judged for ThirtyReplicas {
-    type World = Replicas;
+    type World = ThirtyReplicasWorld;
 }
 
-impl World for Replicas {
+impl World for ThirtyReplicasWorld {
     type Task = ThirtyReplicas;
 
     const MEMBERS: usize = 31;
@@ -238,7 +238,7 @@ impl World for Replicas {
     }
 }
 
-impl Replicas {
+impl ThirtyReplicasWorld {
     /// The slowest measured write before a replica dies (figure 0), or after that (figure 1).
     fn slowest(&self, figure: usize) -> Option<&Written> {
         let first = 1 + figure as u32 * MEASURED;
