@@ -1,5 +1,6 @@
 //! Assertions for testing a design task with known answers.
 
+pub mod planted;
 mod verdict_check;
 
 use std::fs;

@@ -1,6 +1,5 @@
 //! Runs a design in many storms, and awards up to three stars.
 
-use std::ops::Range;
 use std::rc::Rc;
 
 use core_types::{Broken, Millis, Rng};
@@ -8,10 +7,11 @@ use design::Launch;
 use trace::Trace;
 
 use crate::cost::flood::is_flood;
+use crate::rounds::{Rounds, run_random};
 use crate::run::{End, Run, run};
 use crate::runner::{AnyRequest, Played, Runner, fails, is_unsafe};
-use crate::search::{Search, Space};
-use crate::{FIRST_TARGETED, LONG, Progress, Small, Star, Timed, World, summary};
+use crate::search::Space;
+use crate::{FIRST_TARGETED, LONG, Progress, Small, Timed, World, summary};
 
 /// A cost of a design, averaged over all runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -42,7 +42,7 @@ pub struct Request {
 pub struct Judgement {
     /// The promise was never broken.
     pub safe: bool,
-    /// The group recovered in time after every storm.
+    /// The design is safe, and the group recovered in time after every storm.
     pub live: bool,
     /// The design is safe and live, and its costs are within budget.
     pub lean: bool,
@@ -78,22 +78,6 @@ pub struct Shown {
     /// The source of a test that fails in the same way. `None` for a cost, and for a call that never returns.
     pub test: Option<String>,
 }
-
-/// The number of random storms, unless the learner asks for another.
-pub const DEFAULT_SEEDS: u64 = 200;
-
-/// While none fails, at least this many storms of a kind are run, however many calls they take.
-const MIN_RUNS: u64 = 20;
-
-/// After this many member calls, no more random storms are run. This bounds the time taken by a design that
-/// sends too many messages.
-const ENOUGH_CALLS: u64 = 1_200_000;
-
-/// The number of random storms per targeted storm.
-const RANDOM_PER_TARGETED: u64 = 5;
-
-/// The search for aimed storms ends after this many unsafe ones.
-const ENOUGH_UNSAFE: usize = 6;
 
 /// Once a star is lost, the search goes on for a simpler failure. It gets twice its usual budget, but at most
 /// this many calls and unsafe storms.
@@ -155,55 +139,35 @@ fn award_stars(runner: &Runner<'_>, request: Request, begin: &mut dyn FnMut(u64)
     let again = runner.run(first, begin);
     let changed = ((again.sum, again.calls) != (run.sum, run.calls)).then_some(first.seed);
     let is_repeatable = again.repeats(run);
-    let is_safe = |runs: &[Played]| !runs.iter().any(|(_, run)| is_unsafe(&run.end));
-    let goes_on = request.only.is_none() && is_safe(&runs);
-    let count = if goes_on { runs.len() as u64 / RANDOM_PER_TARGETED } else { 0 };
-    let targeted = runner.run_all(
-        FIRST_TARGETED..FIRST_TARGETED + count,
-        ENOUGH_CALLS / RANDOM_PER_TARGETED,
-        MIN_RUNS,
-        begin,
-    );
-    let calls: u64 = runs.iter().chain(&targeted).map(|(_, run)| run.calls).sum();
-    let mut search = Search::new(runner.space);
-    let effort = calls * runner.space.limits.effort / 100;
-    let budget = if goes_on && is_safe(&targeted) { effort } else { 0 };
-    let aimed = runner.search(&mut search, budget, ENOUGH_UNSAFE, begin);
-    let count = if goes_on && is_safe(&targeted) && is_safe(&aimed) { runner.long_runs } else { 0 };
-    let long =
-        runner.run_all(LONG.start..LONG.start + count, ENOUGH_CALLS / RANDOM_PER_TARGETED, MIN_RUNS, begin);
-    let failing = |wanted: Option<Star>| {
-        [&runs, &targeted, &aimed, &long].into_iter().flatten().find(|(_, run)| fails(&run.end, wanted))
-    };
-    let (panicked, broken, late) = (failing(None), failing(Some(Star::Safe)), failing(Some(Star::Live)));
     let figures = averages(runner.figures, &runs);
-    if let Some((storm, run)) = panicked.or(broken).or(late) {
+    let mut rounds = Rounds::after(runner, runs, request.only.is_some(), begin);
+    if let Some((storm, run)) = rounds.first_failure() {
         let is_repeatable = is_repeatable && runner.is_repeatable(storm, run, begin);
+        let (seed, end) = (storm.seed, run.end.clone());
         // Aimed storms are small, so look among them. They only explain the failure, and affect no star.
-        let searches_on = request.only.is_none() && !LONG.contains(&storm.seed) && !is_flood(&run.end);
-        let budget = if searches_on { FURTHER_CALLS.min(2 * effort) } else { 0 };
-        let further = runner.search(&mut search, budget, FURTHER_UNSAFE, begin);
-        let shown = runner.shortest_failure(&run.end, &[&runs, &targeted, &aimed, &further, &long], begin);
-        let mut judgement = Judgement {
-            progress: request.only.is_none().then(|| Progress::of(&runs, request.seeds)),
+        let searches_on = request.only.is_none() && !LONG.contains(&seed) && !is_flood(&end);
+        let budget = if searches_on { FURTHER_CALLS.min(2 * rounds.effort) } else { 0 };
+        let further = runner.search(&mut rounds.search, budget, FURTHER_UNSAFE, begin);
+        let Rounds { random, targeted, aimed, long, .. } = &rounds;
+        let shown = runner.shortest_failure(&end, &[random, targeted, aimed, &further, long], begin);
+        // An unsafe run stops before the deadlines, so a design that is not safe cannot earn *live* either.
+        return Judgement {
+            safe: !is_unsafe(&end),
+            figures: if fails(&end, None) { Vec::new() } else { figures },
+            progress: request.only.is_none().then(|| Progress::of(random, request.seeds)),
             is_repeatable: is_repeatable && shown.is_some(),
             changed,
-            first_failure: Some(storm.seed),
-            ..Judgement::failed(shown.unwrap_or_else(|| Shown::without_timeline(storm.seed, &run.end)))
+            first_failure: Some(seed),
+            ..Judgement::failed(shown.unwrap_or_else(|| Shown::without_timeline(seed, &end)))
         };
-        if panicked.is_none() {
-            judgement.safe = broken.is_none();
-            judgement.live = late.is_none() && !figures.is_empty();
-            judgement.figures = figures;
-        }
-        return judgement;
     }
+    let runs = rounds.random;
     let (figures, over) = match request.only {
         None => (figures.clone(), over_budget(&figures)),
         Some(seed) => costs_of_replay(runner, seed, figures, request.seeds, begin),
     };
     let shown = match over.is_empty() {
-        true => request.only.map(|_| runner.replay(first, begin)),
+        true => request.only.map(|_| runner.replay(&runs[0].0, begin)),
         false => Some(runner.explain_cost(&runs, &figures, &over, begin)),
     };
     let (lean, shown) = (over.is_empty(), shown.map(Box::new));
@@ -218,14 +182,6 @@ fn award_stars(runner: &Runner<'_>, request: Request, begin: &mut dyn FnMut(u64)
         changed,
         first_failure: None,
     }
-}
-
-/// Runs the random storms. A learner who asks for more than the default gets all of them, unless one fails.
-/// The score then says how many were run.
-fn run_random(runner: &Runner<'_>, seeds: Range<u64>, begin: &mut dyn FnMut(u64)) -> Vec<Played> {
-    let requested = seeds.end - seeds.start;
-    let min_runs = if requested > DEFAULT_SEEDS { requested } else { MIN_RUNS };
-    runner.run_all(seeds, ENOUGH_CALLS, min_runs, begin)
 }
 
 /// The indexes of the costs that exceed their budgets.

@@ -1,0 +1,79 @@
+//! The order in which a design faces the kinds of storm, and how many of each.
+
+use std::ops::Range;
+
+use crate::runner::{Played, Runner, fails, is_unsafe};
+use crate::search::Search;
+use crate::{FIRST_TARGETED, LONG, Star};
+
+/// The number of random storms, unless the learner asks for another.
+pub const DEFAULT_SEEDS: u64 = 200;
+
+/// While none fails, at least this many storms of a kind are run, however many calls they take.
+const MIN_RUNS: u64 = 20;
+
+/// After this many member calls, no more random storms are run. This bounds the time taken by a design that
+/// sends too many messages.
+const ENOUGH_CALLS: u64 = 1_200_000;
+
+/// The number of random storms per targeted storm.
+const RANDOM_PER_TARGETED: u64 = 5;
+
+/// The search for aimed storms ends after this many unsafe ones.
+const ENOUGH_UNSAFE: usize = 6;
+
+/// The storms that decide *safe* and *live*. A kind is run only if the design was safe in all earlier ones.
+pub(crate) struct Rounds {
+    pub(crate) random: Vec<Played>,
+    pub(crate) targeted: Vec<Played>,
+    /// Only those that failed.
+    pub(crate) aimed: Vec<Played>,
+    pub(crate) long: Vec<Played>,
+    /// The search for aimed storms, which can be continued.
+    pub(crate) search: Search,
+    /// The budget of that search, in member calls.
+    pub(crate) effort: u64,
+}
+
+impl Rounds {
+    /// Runs the storms that follow the `random` ones. A replay has none.
+    pub(crate) fn after(
+        runner: &Runner<'_>,
+        random: Vec<Played>,
+        is_replay: bool,
+        begin: &mut dyn FnMut(u64),
+    ) -> Rounds {
+        let is_safe = |runs: &[Played]| !runs.iter().any(|(_, run)| is_unsafe(&run.end));
+        let enough_calls = ENOUGH_CALLS / RANDOM_PER_TARGETED;
+
+        let goes_on = !is_replay && is_safe(&random);
+        let count = if goes_on { random.len() as u64 / RANDOM_PER_TARGETED } else { 0 };
+        let targeted = runner.run_all(FIRST_TARGETED..FIRST_TARGETED + count, enough_calls, MIN_RUNS, begin);
+
+        let goes_on = goes_on && is_safe(&targeted);
+        let calls: u64 = random.iter().chain(&targeted).map(|(_, run)| run.calls).sum();
+        let effort = calls * runner.space.limits.effort / 100;
+        let mut search = Search::new(runner.space);
+        let aimed = runner.search(&mut search, if goes_on { effort } else { 0 }, ENOUGH_UNSAFE, begin);
+
+        let count = if goes_on && is_safe(&aimed) { runner.long_runs } else { 0 };
+        let long = runner.run_all(LONG.start..LONG.start + count, enough_calls, MIN_RUNS, begin);
+        Rounds { random, targeted, aimed, long, search, effort }
+    }
+
+    /// The storm that decides the verdict: the first that panicked, or else was not safe, or else not live.
+    pub(crate) fn first_failure(&self) -> Option<&Played> {
+        let runs = || [&self.random, &self.targeted, &self.aimed, &self.long].into_iter().flatten();
+        [None, Some(Star::Safe), Some(Star::Live)]
+            .into_iter()
+            .find_map(|star| runs().find(|(_, run)| fails(&run.end, star)))
+    }
+}
+
+/// Runs the random storms. A learner who asks for more than the default gets all of them, unless one fails.
+/// The score then says how many were run.
+pub(crate) fn run_random(runner: &Runner<'_>, seeds: Range<u64>, begin: &mut dyn FnMut(u64)) -> Vec<Played> {
+    let requested = seeds.end - seeds.start;
+    let min_runs = if requested > DEFAULT_SEEDS { requested } else { MIN_RUNS };
+    runner.run_all(seeds, ENOUGH_CALLS, min_runs, begin)
+}
