@@ -1,23 +1,23 @@
-//! A type-erased wrapper around [`Member`], through which the storm simulator runs a process.
+//! A type-erased wrapper around [`Member`], through which the storm simulator runs a member.
 
 use core_types::Millis;
 
 use crate::{Id, Io, Member, Task};
 
-/// Why a process is called.
+/// Why a member is called.
 #[derive(Clone, Debug)]
 pub enum Call<'a, R> {
-    /// The process starts, with the contents of its disk.
+    /// The member starts, with the contents of its disk.
     Start(Option<&'a [u8]>),
     /// A message from another member.
     Message(Id, &'a [u8]),
-    /// The process's alarm fires.
+    /// The member's alarm fires.
     Alarm,
     /// A request from a client or an operator.
     Request(R),
 }
 
-/// One step of a process.
+/// One step of a member.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[expect(missing_docs, reason = "the fields are those of the methods of `Io`")]
 pub enum Effect<R> {
@@ -42,23 +42,23 @@ pub struct Place {
     pub is_traced: bool,
 }
 
-/// A process, either running or not yet started.
+/// A member, either running or not yet started.
 pub trait Actor<T: Task> {
-    /// Calls the process, and returns its effects in order.
+    /// Calls the member, and returns its effects in order.
     fn call(&mut self, place: Place, call: Call<'_, T::Request>) -> Vec<Effect<T::Report>>;
 }
 
-/// Makes a process that has yet to start.
+/// Makes a member that has yet to start.
 pub type Launch<T> = fn() -> Box<dyn Actor<T>>;
 
-/// Creates a process of type `M` that has not started yet.
+/// Creates a member of type `M` that has not started yet.
 pub fn launch<M: Member>() -> Box<dyn Actor<M::Task>> {
-    Box::new(Process::<M>(None))
+    Box::new(Erased::<M>(None))
 }
 
-struct Process<M>(Option<M>);
+struct Erased<M>(Option<M>);
 
-impl<M: Member> Actor<M::Task> for Process<M> {
+impl<M: Member> Actor<M::Task> for Erased<M> {
     fn call(
         &mut self,
         place: Place,
@@ -66,11 +66,11 @@ impl<M: Member> Actor<M::Task> for Process<M> {
     ) -> Vec<Effect<<M::Task as Task>::Report>> {
         let mut io = Io::<M>::new(place);
         match (&mut self.0, call) {
-            (process, Call::Start(disk)) => *process = Some(M::start(disk.map(read), &mut io)),
-            (None, _) => unreachable!("a process is started before it is called"),
-            (Some(process), Call::Message(from, bytes)) => process.message(from, read(bytes), &mut io),
-            (Some(process), Call::Alarm) => process.alarm(&mut io),
-            (Some(process), Call::Request(request)) => process.request(request, &mut io),
+            (member, Call::Start(disk)) => *member = Some(M::start(disk.map(read), &mut io)),
+            (None, _) => unreachable!("a member is started before it is called"),
+            (Some(member), Call::Message(from, bytes)) => member.message(from, read(bytes), &mut io),
+            (Some(member), Call::Alarm) => member.alarm(&mut io),
+            (Some(member), Call::Request(request)) => member.request(request, &mut io),
         }
         io.effects
     }

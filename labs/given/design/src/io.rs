@@ -5,7 +5,7 @@ use serde::Serialize;
 
 use crate::{Effect, Id, Member, Place, Task};
 
-/// A process's interface to the outside. Effects happen in the order of the calls.
+/// A member's interface to the outside. Effects happen in the order of the calls.
 pub struct Io<M: Member> {
     context: Place,
     rng: Rng,

@@ -1,8 +1,9 @@
 //! The framework for design tasks.
 //!
-//! You write one process, and the task runs it on every member of a group. A process handles three events: it
-//! starts, a message arrives, or its alarm fires. Through [`Io`] it can send a message, set its alarm, write
-//! to its disk, and report a decision. You define the types of its state and its messages.
+//! A task has a group of *members*, which all run the code that you write. A member handles four events: it
+//! starts, a message arrives, its alarm fires, or it gets a request from a client or an operator. Through
+//! [`Io`] it can send a message, set its alarm, write to its disk, and report a decision. You define the
+//! types of its state and its messages.
 //!
 //! ```
 //! use core_types::Millis;
@@ -37,7 +38,7 @@
 //! ```
 //!
 //! The usual faults of a data centre can occur. Messages may be delayed, lost, duplicated or reordered. A
-//! process may pause, or crash, even in the middle of a call: then only the first few of its [`Io`] effects
+//! member may pause, or crash, even in the middle of a call: then only the first few of its [`Io`] effects
 //! happen. After a restart it has only what it wrote to its disk. Clocks differ.
 
 mod actor;
@@ -64,7 +65,7 @@ use serde::de::DeserializeOwned;
 pub use actor::{Actor, Call, Effect, Launch, Place, launch};
 pub use io::Io;
 
-/// A member of the group, counted from 0.
+/// The number of a member of the group, counted from 0.
 pub type Id = usize;
 
 /// The request and report types of a task.
@@ -75,7 +76,7 @@ pub trait Task: 'static {
     type Report: Debug + Clone;
 }
 
-/// One process, as you write it. Every member of the group runs the same code.
+/// A member of the group, as you write it. All members run the same code.
 pub trait Member: Sized + 'static {
     /// Which task this is for.
     type Task: Task;
@@ -85,7 +86,7 @@ pub trait Member: Sized + 'static {
     /// What a member writes to its disk.
     type Disk: Debug + Serialize + DeserializeOwned;
 
-    /// The process starts. `disk` is what it saved last before it crashed, or `None` if it has never saved
+    /// The member starts. `disk` is what it saved last before it crashed, or `None` if it has never saved
     /// anything.
     fn start(disk: Option<Self::Disk>, io: &mut Io<Self>) -> Self;
 
