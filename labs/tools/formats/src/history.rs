@@ -22,6 +22,17 @@ pub struct History {
     pub run: Option<String>,
     /// How many hints were read for each stage of a whole program, and for each topic of a design.
     pub stage_hints: BTreeMap<String, usize>,
+    /// The storm in which the design failed last, unless that was in an ordinary score.
+    pub failed_storm: Option<FailedStorm>,
+}
+
+/// A storm that was run because of `--seed` or `STORM_SEEDS`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FailedStorm {
+    /// The seed that replays it.
+    pub seed: u64,
+    /// The value of `STORM_SEEDS`. A replay needs it, because a budget applies to the average of these storms.
+    pub storms: Option<u64>,
 }
 
 impl History {

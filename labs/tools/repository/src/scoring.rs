@@ -112,16 +112,19 @@ impl Repo {
         Ok(capture(self, package, command, arguments)?.screen)
     }
 
-    /// Runs one exercise, and has the harness write the run to `file`. The result is not saved.
+    /// Runs one exercise, and has the harness write the run to `file`. The result is not saved. A design
+    /// faces this number of random `storms`, if one is given.
     pub fn record_run(
         &self,
         lab: &Lab,
         id: ExerciseId,
         options: &[&str],
+        storms: Option<u64>,
         file: &Path,
     ) -> Result<process::Output> {
         let mut command = self.suite(&lab.package());
         command.env("SCORE_RUNS", file).envs(users_folder()).args(["--", &id.to_string()]).args(options);
+        command.envs(storms.map(|storms| ("STORM_SEEDS", storms.to_string())));
         let output = fresh_output(self, &lab.package(), &mut command)?;
         Ok(process::Output { stderr: compiler_messages(&output.stderr).into_bytes(), ..output })
     }

@@ -19,9 +19,12 @@ const COMMON: [Common; 3] = [
         rule: Design::BOUNDED_MESSAGES,
         about: "the limit on messages",
         hints: [
-            "Which kind of message repeats in the verdict's run, and which call sends it?",
-            "Can a message cause a reply that causes the same message again? What ends that exchange?",
-            "Does each loop that sends have an end? Does each retry wait for an alarm, and for how long?",
+            "The verdict names the commonest kind of message, and the method that sent most of them. Where \
+             does that method send it?",
+            "If the method is `message`: can a message cause a reply that causes the same message again, also \
+             when it arrives twice? If it is `alarm`: how often does the alarm fire, and how many messages \
+             does it send each time?",
+            "Which condition should stop these messages, and does it ever become true in the verdict's run?",
         ],
     },
     Common {

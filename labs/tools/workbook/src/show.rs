@@ -4,6 +4,8 @@
 //! passes. Their runs are drawn and played in a page of the book. A fault schedule of lab 10 passes by
 //! causing a failure, so its run is also shown when it passes.
 
+mod failed_storm;
+
 use std::io::{self, IsTerminal};
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -41,14 +43,23 @@ pub(crate) fn show(repo: &Repo, name: Option<LabName>, all: bool, open: bool) ->
         Some(name) if name.id().is_some() => repo.find_exercise(name)?.1,
         _ => {
             score_unscored(repo, name)?;
-            let failing = next::failing(repo, name.map(|name| name.lab))?;
+            let lab = name.map(|name| name.lab);
+            let failing = match next::failing(repo, lab)? {
+                Some(exercise) => Some(exercise),
+                None => failed_storm::design_task(repo, lab)?,
+            };
             failing.context("no exercise of this lab failed when it was last scored. To score it again: cargo workbook score")?
         }
     };
     let lab = repo.lab(exercise.id.lab)?;
     let file = temporary_file()?;
-    let score = |options: &[&str]| repo.record_run(lab, exercise.id, options, &file);
-    let output = score(&[])?;
+    let score = |options: &[&str]| repo.record_run(lab, exercise.id, options, None, &file);
+    let replay = failed_storm::repeat(repo, lab, &exercise, &file)?;
+    let is_replay = replay.is_some();
+    let output = match replay {
+        Some(output) => output,
+        None => score(&[])?,
+    };
     if output.status.success() && SCHEDULES.map(ExerciseId::of).contains(&exercise.id) {
         score(&["--seed", "0"])?;
         if let Some(run) = FailedRun::read(&file).filter(|run| run.happened.is_empty()) {
@@ -81,17 +92,12 @@ pub(crate) fn show(repo: &Repo, name: Option<LabName>, all: bool, open: bool) ->
             println!("{line}");
         }
     } else {
-        for line in &run.yours {
-            println!("  {line}");
-        }
-        let name = if exercise.world.is_some() { "Promise" } else { "Rule" };
-        // A run that panicked has no rule.
-        let rule = (!run.rule.is_empty()).then(|| format!("{name}: {}", run.rule));
-        let seen = format!("{} {}", repository::here().convert(&run.happened), run.details.join("\n"));
-        println!();
-        for line in rule.iter().chain([&seen]).flat_map(|text| text.trim_end().lines()) {
-            split_to_width(line, width - 2).iter().for_each(|piece| println!("  {piece}"));
-        }
+        let is_design = exercise.world.is_some();
+        let failure = failure(&run, if is_design { "Promise" } else { "Rule" }, width);
+        let timeline = Vec::from_iter(run.yours.iter().map(|line| format!("  {line}")));
+        // A design's timeline is long, and the promise says what to look for in it.
+        let parts = if is_design { [failure, timeline] } else { [timeline, failure] };
+        println!("{}", parts.map(|part| part.join("\n")).join("\n\n"));
     }
     if let Some(test) = &run.test {
         let file = repository::here().show(lab.lab.join(&exercise.file));
@@ -101,6 +107,7 @@ pub(crate) fn show(repo: &Repo, name: Option<LabName>, all: bool, open: bool) ->
     if run.happened != GOAL_REACHED {
         match run.seed {
             Some(seed) if is_cost => say!("\n  Replay          {test} --seed {seed}"),
+            Some(seed) if is_replay => say!("\n  Why it fails    {test} --seed {seed}"),
             _ => say!("\n  Why it fails    {test}"),
         }
         say!("  Next hint       cargo workbook hint {}", exercise.id);
@@ -115,6 +122,15 @@ pub(crate) fn show(repo: &Repo, name: Option<LabName>, all: bool, open: bool) ->
         return Ok(());
     }
     watch(repo, &file, open)
+}
+
+/// Lays out the broken rule, which is introduced by `name`, and what happened.
+fn failure(run: &FailedRun, name: &str, width: usize) -> Vec<String> {
+    // A run that panicked has no rule.
+    let rule = (!run.rule.is_empty()).then(|| format!("{name}: {}", run.rule));
+    let seen = format!("{} {}", repository::here().convert(&run.happened), run.details.join("\n"));
+    let lines = rule.iter().chain([&seen]).flat_map(|text| text.trim_end().lines());
+    lines.flat_map(|line| split_to_width(line, width - 2)).map(|piece| format!("  {piece}")).collect()
 }
 
 /// Offers a design's storm as a test. Its lines are neither indented nor wrapped, so that they can be pasted.

@@ -35,6 +35,8 @@ pub(crate) struct Job {
     pub(crate) report: PathBuf,
     /// Run only the scenario with this seed.
     pub(crate) seed: Option<u64>,
+    /// How many random storms a design faces, if not the usual number.
+    pub(crate) storms: Option<u64>,
     /// Capture the stack frames of a panic.
     pub(crate) backtrace: bool,
     /// Write a line for each event, to find out where the process dies.
@@ -56,6 +58,8 @@ pub(crate) enum End {
         reason: Stop,
         events: usize,
     },
+    /// The watchdog gave up while none of the learner's code was running.
+    Overloaded,
     /// The harness itself failed, with this message.
     Error(String),
 }

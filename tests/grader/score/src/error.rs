@@ -3,6 +3,8 @@
 use std::path::PathBuf;
 use std::{fmt, io};
 
+use crate::settings::MAX_STORMS;
+
 /// Why the harness cannot score a lab or an exercise.
 #[derive(Debug)]
 pub(crate) enum Error {
@@ -10,6 +12,8 @@ pub(crate) enum Error {
     Usage(lexopt::Error),
     /// The value of `--seed` is missing (`None`) or is not a number.
     Seed(Option<String>),
+    /// This value of `STORM_SEEDS` is not a number in the allowed range.
+    Storms(String),
     /// This lab has no exercise with this ID.
     NoExercise(u32, String),
     /// `--in-process` was given for a lab of whole programs.
@@ -30,7 +34,7 @@ pub(crate) enum Error {
     Write(PathBuf, io::Error),
     /// The child process for this exercise cannot be started.
     Spawn(String, io::Error),
-    /// The child process for this exercise timed out before its first run.
+    /// The child process for this exercise timed out while none of the learner's code was running.
     Overloaded(String),
     /// The test of this exercise lacks a resource, such as open files.
     Machine(String, io::Error),
@@ -46,6 +50,9 @@ impl fmt::Display for Error {
             Error::Usage(error) => write!(f, "{error}. `-- --help` lists the options"),
             Error::Seed(None) => write!(f, "--seed needs a number: --seed 7"),
             Error::Seed(Some(text)) => write!(f, "--seed needs a number, not \"{text}\""),
+            Error::Storms(text) => {
+                write!(f, "STORM_SEEDS needs a number from 1 to {MAX_STORMS}, not \"{text}\"")
+            }
             Error::NoExercise(lab, id) => {
                 write!(f, "lab {lab} has no exercise {id}. `-- --list` lists all exercises")
             }
@@ -76,7 +83,7 @@ impl fmt::Display for Error {
             Error::Spawn(id, error) => write!(f, "cannot start a process for {id}: {error}"),
             Error::Overloaded(id) => write!(
                 f,
-                "{id} was not judged, because its test did not start in time. Your stored score is unchanged. \
+                "{id} was not judged, because the test itself took too long. Your stored score is unchanged. \
                  Try again when this machine is less busy, or allow more time with SCORE_TIMEOUT_MS"
             ),
             Error::Machine(id, error) => {

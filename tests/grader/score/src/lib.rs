@@ -35,6 +35,7 @@ mod child;
 mod compare;
 mod difference;
 mod error;
+mod failed_storm;
 pub mod fingerprint;
 mod judge;
 mod lab;
@@ -98,6 +99,7 @@ fn run(lab: &Lab) -> Result<ExitCode, Error> {
     if arguments.in_process && lab.has_programs() {
         return Err(Error::ProgramInProcess);
     }
+    let storms = settings::storms()?;
     let catalog = &lab.parse_catalog()?;
     let exercise = |check: &Check| {
         let title = "(not in the catalogue yet)".to_string();
@@ -163,7 +165,7 @@ fn run(lab: &Lab) -> Result<ExitCode, Error> {
     // Programs mostly wait for their timers, so they need no core each.
     let threads = arguments.test_threads.or(if lab.has_programs() { Some(chosen.len()) } else { cores });
     let options = parent::Options {
-        job: child::Job { seed: arguments.seed, ..child::Job::default() },
+        job: child::Job { seed: arguments.seed, storms, ..child::Job::default() },
         // Run one exercise at a time when echoing, so that their output is not interleaved.
         threads: threads.filter(|_| !echo).unwrap_or(1),
         echo,
@@ -225,6 +227,7 @@ fn run(lab: &Lab) -> Result<ExitCode, Error> {
         eprintln!("warning: {warning}");
     }
     if !arguments.in_process {
+        failed_storm::remember(lab, task.as_ref(), arguments.seed, storms);
         report::write(&screen, stale_warning.is_none().then_some(&digests))?;
     }
     Ok(if screen.passes() { ExitCode::SUCCESS } else { ExitCode::from(101) })

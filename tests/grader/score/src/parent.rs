@@ -82,22 +82,25 @@ fn score(lab: &Lab, id: &str, options: &Options) -> Result<Outcome, Error> {
     let events = match first.report.end {
         Some(End::Scored(mut outcome)) => {
             // A design's prints in the shown run are in its timeline, unless they bypass the macros.
-            let has_output =
-                if check.is_some() { first.printed.any } else { !first.printed.lines.is_empty() };
+            let has_output = match &outcome {
+                Outcome::Judged(_, verdict) => {
+                    let has_run = verdict.as_ref().is_some_and(|verdict| verdict.seed.is_some());
+                    has_run && !first.printed.lines.is_empty()
+                }
+                _ => first.printed.any,
+            };
             if let Some(verdict) = verdict_of(&mut outcome).filter(|_| has_output && !options.echo) {
                 (verdict.case, verdict.printed) = printed_in_case(lab, id, verdict)?;
             }
             return Ok(outcome);
         }
         Some(End::Error(message)) => return Err(Error::Child(message)),
+        Some(End::Overloaded) => return Err(Error::Overloaded(id.into())),
         Some(End::Stopped { events, .. }) => Some(events),
         None => None,
     };
     let Some(seed) = first.report.run else {
-        return Err(match events {
-            Some(_) => Error::Overloaded(id.into()),
-            None => Error::EarlyExit(id.into(), first.printed.lines.into()),
-        });
+        return Err(Error::EarlyExit(id.into(), first.printed.lines.into()));
     };
     let reference = lab.reference.iter().find(|check| check.id == id);
     // For a design, repeat only the storm in which it crashed.
@@ -118,7 +121,7 @@ fn score(lab: &Lab, id: &str, options: &Options) -> Result<Outcome, Error> {
                 Some(End::Scored(Outcome::Judged(_, Some(verdict)))) => verdict,
                 _ => Box::new(Verdict { seed, ..Verdict::default() }),
             };
-            verdict.happened = death.sentence();
+            verdict.happened = death.sentence_for_design();
             Outcome::Judged(Stars::default(), Some(verdict))
         }
     };
@@ -312,6 +315,15 @@ impl Death {
             Death::Memory => Diagnosis::EATS_MEMORY,
             Death::Abort => "aborts",
             Death::Exit(_) => "exits",
+        }
+    }
+
+    /// A design parses no input, so the usual causes of an exercise's death do not apply.
+    fn sentence_for_design(&self) -> String {
+        match self {
+            Death::Stack => "Your design overflowed the stack.".into(),
+            Death::Memory => format!("The run needed more than {} MiB of memory.", settings::memory() >> 20),
+            _ => self.sentence(),
         }
     }
 

@@ -1,19 +1,18 @@
 //! The score offers a lab's quiz once: when all core exercises pass for the first time.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
-use std::{env, fs};
+use std::fs;
 
 use formats::catalog::Catalog;
 use formats::history::History;
-use formats::report::{HISTORY, Report, State};
+use formats::report::{Report, State};
 
 use crate::screen::Row;
-use crate::{Lab, settings, snapshot};
+use crate::{Lab, settings};
 
 /// Whether this run offers the quiz. A marker file prevents later runs from repeating the offer.
 pub(crate) fn make_once(lab: &Lab, catalog: &Catalog, rows: &[Row], digests: &BTreeMap<String, u64>) -> bool {
-    let Some(folder) = history(lab) else { return false };
+    let Some(folder) = settings::history(lab.id) else { return false };
     core_passes(lab, catalog, rows, digests)
         && fs::create_dir_all(&folder).is_ok()
         && fs::File::create_new(folder.join(format!("lab-{}.quiz-offered", lab.id))).is_ok()
@@ -28,7 +27,7 @@ pub(crate) fn core_passes(
     rows: &[Row],
     digests: &BTreeMap<String, u64>,
 ) -> bool {
-    let Some(folder) = history(lab).filter(|_| lab.is_learners()) else { return false };
+    let Some(folder) = settings::history(lab.id).filter(|_| lab.is_learners()) else { return false };
     let report = folder.join(format!("lab-{}.json", lab.id));
     let earlier = Report::read(&report).unwrap_or_default().exercises;
     let scored = History::read(&folder, lab.id).digests;
@@ -40,14 +39,4 @@ pub(crate) fn core_passes(
         }
     };
     catalog.exercises.iter().filter(|exercise| exercise.core).all(|exercise| passes(&exercise.id))
-}
-
-/// The folder with earlier results. `None` if no person reads the screen, so that the offer is not wasted.
-fn history(lab: &Lab) -> Option<PathBuf> {
-    match env::var_os(settings::HISTORY) {
-        Some(folder) => Some(folder.into()),
-        // Nextest hides the screen of a test that passes.
-        None if !settings::has_reader() || settings::nextest_run().is_some() => None,
-        None => Some(snapshot::root(lab.id)?.join(HISTORY)),
-    }
 }

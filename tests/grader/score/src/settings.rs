@@ -1,10 +1,12 @@
 //! The environment variables of the harness.
 
 use std::env;
+use std::path::PathBuf;
 use std::time::Duration;
 
 use terminal::Folder;
 
+use crate::error::Error;
 use crate::snapshot;
 
 /// Internal: marks a child process, and holds the ID of the exercise to score.
@@ -22,6 +24,20 @@ pub(crate) const JSON: &str = "SCORE_JSON";
 /// The folder with earlier results. A tool sets it if a person will read the screen, which may then offer the
 /// quiz.
 pub(crate) const HISTORY: &str = "SCORE_HISTORY";
+
+/// The largest value of `STORM_SEEDS`. The judge keeps every run, and more of them could exceed the memory
+/// limit, for which the design would be blamed.
+pub(crate) const MAX_STORMS: u64 = 20_000;
+
+/// The folder with earlier results. `None` if no person reads the screen, so that nothing is stored as seen.
+pub(crate) fn history(lab: u32) -> Option<PathBuf> {
+    match env::var_os(HISTORY) {
+        Some(folder) => Some(folder.into()),
+        // Nextest hides the screen of a test that passes.
+        None if !has_reader() || nextest_run().is_some() => None,
+        None => Some(snapshot::root(lab)?.join(formats::report::HISTORY)),
+    }
+}
 
 /// Whether a person will read the screen, rather than only a tool.
 pub(crate) fn has_reader() -> bool {
@@ -52,9 +68,14 @@ pub(crate) fn backtrace() -> bool {
     env::var_os("RUST_BACKTRACE").is_some_and(|value| value != "0")
 }
 
-/// The number of storms in which a design is tested (`STORM_SEEDS`).
-pub(crate) fn storms() -> u64 {
-    number("STORM_SEEDS").unwrap_or(storm::DEFAULT_SEEDS)
+/// The number of random storms in which a design is tested (`STORM_SEEDS`), if the user has set one.
+pub(crate) fn storms() -> Result<Option<u64>, Error> {
+    let Some(text) = env::var_os("STORM_SEEDS").filter(|text| !text.is_empty()) else { return Ok(None) };
+    let text = text.to_string_lossy();
+    match text.parse() {
+        Ok(count @ 1..=MAX_STORMS) => Ok(Some(count)),
+        _ => Err(Error::Storms(text.into())),
+    }
 }
 
 /// How long one call to an answer may take (`SCORE_TIMEOUT_MS`).

@@ -1,6 +1,7 @@
 //! The design task of a lab: judged by its outcome, and not compared with a reference.
 
 use core_types::Broken;
+use formats::earlier_starters;
 use formats::report::{Cost, Stars};
 use formats::run::OVER_BUDGET;
 use storm::{Figure, Judgement, Request, Shown};
@@ -10,7 +11,7 @@ use crate::child::Job;
 use crate::compare::{self, Gutter, Timeline, Window};
 use crate::panic::Panic;
 use crate::verdict::Verdict;
-use crate::{runs, settings, sleep, source};
+use crate::{runs, sleep, source};
 
 /// How a design is judged.
 pub struct Task {
@@ -25,7 +26,8 @@ pub struct Task {
 impl Task {
     /// Whether only comments or layout have changed, so that there is no design to judge yet.
     pub(crate) fn is_untouched(&self) -> bool {
-        source::design(self.yours) == source::design(self.starter)
+        let yours = source::design(self.yours);
+        yours == source::design(self.starter) || earlier_starters::contains(&yours)
     }
 
     /// Whether the keyword `static` occurs outside a line comment. The lifetime `'static` does not count.
@@ -35,8 +37,8 @@ impl Task {
     }
 }
 
-/// Judges the design in the child process. The verdict explains the first missing star. For a passing replay,
-/// the verdict only holds the timeline.
+/// Judges the design in the child process. The verdict explains the first missing star. If none is missing,
+/// it only holds the timeline of a replay, or an unusual number of storms.
 pub(crate) fn judge(
     id: &str,
     task: &Task,
@@ -46,8 +48,8 @@ pub(crate) fn judge(
     if sleep::is_called(task.yours) {
         return (Stars::default(), Some(sleep_verdict()));
     }
-    let request =
-        Request { seeds: settings::storms(), only: job.seed, until: job.until.map(|call| call as u64) };
+    let seeds = job.storms.unwrap_or(storm::DEFAULT_SEEDS);
+    let request = Request { seeds, only: job.seed, until: job.until.map(|call| call as u64) };
     let judgement = (task.judge)(request, begin);
     let Judgement { safe, live, lean, figures, progress, shown, is_repeatable, .. } =
         if task.declares_static() { judgement.with_static() } else { judgement };
@@ -65,16 +67,20 @@ pub(crate) fn judge(
             _ => verdict(&shown),
         };
         runs::keep(id, &verdict, &shown.story, None, &shown.violation);
-        let progress = progress.map(|progress| progress.to_string()).unwrap_or_default();
-        Verdict { progress, is_nondeterministic: !is_repeatable, ..verdict }
+        Verdict { is_nondeterministic: !is_repeatable, ..verdict }
     });
-    (stars, verdict)
+    match progress {
+        Some(progress) => {
+            (stars, Some(Verdict { progress: progress.to_string(), ..verdict.unwrap_or_default() }))
+        }
+        None => (stars, verdict),
+    }
 }
 
 fn sleep_verdict() -> Verdict {
     Verdict {
         progress: "not run: wait with `io.alarm(…)` instead of `thread::sleep`".into(),
-        rule: "A process waits by setting an alarm.".into(),
+        rule: "A member waits by setting an alarm.".into(),
         happened: "Your design calls `thread::sleep`, so it was not run.".into(),
         details: vec![
             "Time is simulated, so sleeping does not advance `io.now()`.".into(),
@@ -113,19 +119,35 @@ fn verdict(shown: &Shown) -> Verdict {
     let (seed, test) = (Some(shown.seed), shown.test.clone());
     let mut verdict = Verdict { seed, timeline: timeline(shown), test, ..Verdict::default() };
     match (&shown.broken, Panic::take()) {
-        (Some(Broken { rule, detail }), _) => {
+        (Some(Broken { rule, .. }), _) => {
             verdict.rule.clone_from(rule);
             verdict.happened = "What happened:".into();
-            verdict.details = detail.lines().map(str::to_string).collect();
+            verdict.details = shown.evidence();
         }
         (None, Some(panic)) => panic.explain(&mut verdict, "design"),
         (None, None) => {}
     }
-    if let Some(since) = shown.idle_since {
-        verdict.details.extend([
-            format!("Nothing was left to happen: no member was called after {since},"),
-            "and in the end no alarm was set and no message was in transit.".into(),
-        ]);
-    }
     verdict
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn is_untouched(yours: String) -> bool {
+        let starter = "// <exercise 5.9>\npub struct Process { renamed: u64 }\n// </exercise>\n";
+        Task { judge: |_, _| unreachable!("nothing is judged"), yours: yours.leak(), starter }.is_untouched()
+    }
+
+    #[test]
+    fn an_earlier_starter_is_untouched_until_its_code_changes() {
+        for earlier in earlier_starters::ALL {
+            let edited = |text| {
+                let body = earlier.replacen("impl Member", text, 1);
+                format!("use design::Io;\n// <exercise 5.9>\n{body}// </exercise>\n")
+            };
+            assert!(is_untouched(edited("// My plan: number the messages.\n\nimpl  Member")), "{earlier}");
+            assert!(!is_untouched(edited("const RETRY: u64 = 100;\nimpl Member")), "{earlier}");
+        }
+    }
 }

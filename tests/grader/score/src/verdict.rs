@@ -26,7 +26,7 @@ pub(crate) enum Outcome {
     },
     /// The answer is wrong.
     Failed(Box<Verdict>),
-    /// A design's stars, and the verdict on the first missing one (or the run, for a passing replay).
+    /// A design's stars, and the verdict on the first missing one (see `task::judge` if none is missing).
     Judged(Stars, Option<Box<Verdict>>),
 }
 
@@ -59,7 +59,7 @@ pub(crate) struct Verdict {
     pub(crate) case: Case,
     /// What the answer printed during `case`.
     pub(crate) printed: CapturedOutput,
-    /// How many random storms a design passes, while it is not safe or not live, or why none was run.
+    /// How many random storms a design passes, or why none was run. Empty if it passes the usual number.
     pub(crate) progress: String,
     /// The source of a test with the storm in which a design fails.
     pub(crate) test: Option<String>,

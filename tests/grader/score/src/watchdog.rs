@@ -24,6 +24,10 @@ const CHECKS_PER_TIMEOUT: u32 = 20;
 /// The setup runs none of the learner's code and reads files, so it gets this many timeouts.
 const SETUP_TIMEOUTS: u32 = 6;
 
+/// The judge of a design also works between the calls to it, for example to explain a flood. That is no fault
+/// of the design, so it gets this many timeouts, and then the design is not judged at all.
+const JUDGE_TIMEOUTS: u32 = 30;
+
 /// The number of runs that have started. A child has one run at a time.
 static RUNS: AtomicUsize = AtomicUsize::new(0);
 /// The number of events in the current run.
@@ -90,9 +94,13 @@ pub(crate) fn wait(result: &Receiver<End>, is_design: bool) -> End {
         }
         idle_checks = if (runs, events) == last_seen { idle_checks + 1 } else { 0 };
         last_seen = (runs, events);
-        let timeouts = if runs == 0 { SETUP_TIMEOUTS } else { 1 };
+        let (timeouts, end) = match runs {
+            0 => (SETUP_TIMEOUTS, End::Overloaded),
+            _ if is_design && !storm::is_member_running() => (JUDGE_TIMEOUTS, End::Overloaded),
+            _ => (1, End::Stopped { reason: Stop::NoProgress, events }),
+        };
         if idle_checks >= timeouts * CHECKS_PER_TIMEOUT {
-            return End::Stopped { reason: Stop::NoProgress, events };
+            return end;
         }
     }
 }

@@ -70,6 +70,7 @@ fn main() -> ExitCode {
             Trial::test("a_long_score_is_not_stopped_and_says_that_it_runs", slow),
             Trial::test("a_run_without_end_is_stopped_although_its_calls_return", never_ends),
             Trial::test("a_test_that_cannot_start_stores_no_score", never_starts),
+            Trial::test("a_slow_judge_does_not_blame_the_design", slow_judge),
             Trial::test("the_child_ends_when_the_harness_is_killed", || ends_after(Child::kill)),
             Trial::test("a_long_score_ends_when_the_tool_that_reads_it_is_gone", || ends_after(close_pipe)),
         ];
@@ -81,6 +82,10 @@ fn main() -> ExitCode {
     // This repeats the storms, so the score outlasts the test on any machine.
     let judge = |request, begin: &mut dyn FnMut(u64)| loop {
         storm::judge::<OneLeaderWorld>(launch::<Idle>, request, begin);
+        // This stands for the judge's own work after the last run, on a machine that is far too busy.
+        while is_fake("slow_judge") {
+            thread::park();
+        }
     };
     score::main(Lab {
         id: 9,
@@ -147,6 +152,15 @@ fn never_ends() -> Result<(), Failed> {
     let (output, report) = run("never_ends", &["9.1"], TIMEOUT)?;
     assert_eq!(output.status.code(), Some(101));
     assert!(report.is_some_and(|json| json.contains("had not ended after 500000 events")), "{output:?}");
+    Ok(())
+}
+
+fn slow_judge() -> Result<(), Failed> {
+    // Even a busy machine must finish each call to the design within this time.
+    let timeout = Duration::from_millis(300);
+    let (output, report) = run("slow_judge", &["9.3", "--seed", "0"], timeout)?;
+    assert_eq!((output.status.code(), report), (Some(2), None), "{output:?}");
+    assert!(String::from_utf8(output.stderr)?.contains("9.3 was not judged"));
     Ok(())
 }
 

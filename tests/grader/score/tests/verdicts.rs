@@ -15,6 +15,7 @@ use core_types::{Broken, Millis, Rng};
 use design::one_leader::{Leader, OneLeader};
 use design::{Id, Io, Member, launch};
 use formats::book_address::BookAddress;
+use formats::history::{FailedStorm, History};
 use libtest_mimic::{Arguments, Failed, Trial};
 use trace::Trace;
 
@@ -338,6 +339,8 @@ fn main() -> ExitCode {
     trials.push(Trial::test("paths_work_from_the_shells_folder", paths_from_the_shells_folder));
     trials.push(Trial::test("json_report", json_report));
     trials.push(Trial::test("a_designs_report_names_the_broken_rule", broken_rule));
+    trials.push(Trial::test("a_selected_storm_that_fails_is_remembered", failed_storm));
+    trials.push(Trial::test("an_invalid_number_of_storms_is_refused", invalid_storms));
     trials.push(Trial::test("the_runs_of_a_failure_are_kept", kept_runs));
     trials.push(Trial::test("a_missing_snapshot_is_not_the_learners_fault", missing_snapshot));
     trials.extend(common_mistakes::trials());
@@ -561,6 +564,32 @@ fn broken_rule() -> Result<(), Failed> {
     let rule = |kind| written(kind, "SCORE_JSON").map(|report| report["task"]["rule"].clone());
     assert_eq!(rule("design_remembers")?, formats::report::Design::DETERMINISM);
     assert_eq!(rule("design_panics")?, "");
+    Ok(())
+}
+
+/// `cargo workbook show` repeats this storm.
+fn failed_storm() -> Result<(), Failed> {
+    let folder = tempfile::tempdir()?;
+    let remembered = |kind: &str, storms: &str, options: &[&str]| -> Result<_, Failed> {
+        let mut command = command(kind)?;
+        command.env("SCORE_HISTORY", folder.path()).env("STORM_SEEDS", storms);
+        command.arg("9.3").args(options).output()?;
+        Ok(History::read(folder.path(), 9).failed_storm)
+    };
+    let replayed = Some(FailedStorm { seed: 256, storms: None });
+    assert_eq!(remembered("design_panics", "", &["--seed", "256"])?, replayed);
+    assert_eq!(remembered("hash_order", "", &["--seed", "7"])?, replayed, "another storm passes");
+    assert_eq!(remembered("design_panics", "1", &[])?.and_then(|failed| failed.storms), Some(1));
+    assert_eq!(remembered("design_panics", "", &[])?, None, "an ordinary score shows this failure");
+    Ok(())
+}
+
+fn invalid_storms() -> Result<(), Failed> {
+    for storms in ["0", "10_000", "1000001"] {
+        let output = command("design_panics")?.env("STORM_SEEDS", storms).arg("9.3").output()?;
+        assert_eq!(output.status.code(), Some(2), "{storms}");
+        assert!(String::from_utf8(output.stderr)?.contains("STORM_SEEDS needs a number from 1 to"));
+    }
     Ok(())
 }
 

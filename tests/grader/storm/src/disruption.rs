@@ -117,6 +117,31 @@ impl Disruption {
         matches!(self, Disruption::Crash { steps: 1.., .. } | Disruption::CrashInCall { .. })
     }
 
+    /// Whether this fault is a crash of any kind.
+    pub(crate) fn is_crash(self) -> bool {
+        matches!(
+            self,
+            Disruption::Crash { .. } | Disruption::CrashInCall { .. } | Disruption::CrashRepeatedly { .. }
+        )
+    }
+
+    /// Whether this is a fault of the network that applies to the messages from `sender` to `receiver`.
+    pub(crate) fn affects_link(self, sender: Id, receiver: Id) -> bool {
+        match self {
+            Disruption::Cut { from, to, both: true, .. } => {
+                from.has(sender) && to.has(receiver) || from.has(receiver) && to.has(sender)
+            }
+            Disruption::Cut { from, to, .. }
+            | Disruption::Slow { from, to, .. }
+            | Disruption::Double { from, to, .. }
+            | Disruption::Hold { from, to, .. } => from.has(sender) && to.has(receiver),
+            Disruption::Crash { .. }
+            | Disruption::CrashInCall { .. }
+            | Disruption::CrashRepeatedly { .. }
+            | Disruption::Pause { .. } => false,
+        }
+    }
+
     /// This fault with another duration.
     pub(crate) fn lasting(mut self, time: Millis) -> Disruption {
         *self.duration() = time;

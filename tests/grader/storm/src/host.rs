@@ -1,4 +1,4 @@
-//! A member's machine: its process, its disk and its clock.
+//! A member's machine: its running code, its disk and its clock.
 
 use core_types::{Millis, Rng};
 use design::{Actor, Id, Task};

@@ -8,6 +8,7 @@ use trace::Trace;
 
 use crate::cost::flood::is_flood;
 use crate::rounds::{Rounds, run_random};
+use crate::run::fault_log::Miss;
 use crate::run::{End, Run, run};
 use crate::runner::{AnyRequest, Played, Runner, fails, is_unsafe};
 use crate::search::Space;
@@ -40,15 +41,16 @@ pub struct Request {
 /// The verdict on a design.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Judgement {
-    /// The promise was never broken.
+    /// No run broke a safety rule, or panicked.
     pub safe: bool,
-    /// The design is safe, and the group recovered in time after every storm.
+    /// The design is safe, and met every deadline. If it is not safe, liveness was not judged.
     pub live: bool,
     /// The design is safe and live, and its costs are within budget.
     pub lean: bool,
     /// The costs, if any run completed.
     pub figures: Vec<(Figure, u64)>,
-    /// How many random storms pass, if *safe* or *live* is missing. `None` in a replay.
+    /// How many random storms were run and have passed. `None` in a replay, and if a design has passed the
+    /// usual number of them.
     pub progress: Option<Progress>,
     /// The run that explains the first missing star.
     pub shown: Option<Box<Shown>>,
@@ -72,7 +74,9 @@ pub struct Shown {
     /// The indexes of the events of `story` that together break the promise, or at which the code failed.
     pub violation: Vec<usize>,
     /// If the group missed a deadline with no alarm set and no message in transit, when it last acted.
-    pub idle_since: Option<Millis>,
+    pub(crate) idle_since: Option<Millis>,
+    /// The faults of the storm that had no effect.
+    pub(crate) misses: Vec<Miss>,
     /// The members to which a long run is reduced. Empty for all.
     pub(crate) about: Vec<String>,
     /// The source of a test that fails in the same way. `None` for a cost, and for a call that never returns.
@@ -154,7 +158,7 @@ fn award_stars(runner: &Runner<'_>, request: Request, begin: &mut dyn FnMut(u64)
         return Judgement {
             safe: !is_unsafe(&end),
             figures: if fails(&end, None) { Vec::new() } else { figures },
-            progress: request.only.is_none().then(|| Progress::of(random, request.seeds)),
+            progress: request.only.is_none().then(|| Progress::of(random, request.seeds, false)),
             is_repeatable: is_repeatable && shown.is_some(),
             changed,
             first_failure: Some(seed),
@@ -162,6 +166,7 @@ fn award_stars(runner: &Runner<'_>, request: Request, begin: &mut dyn FnMut(u64)
         };
     }
     let runs = rounds.random;
+    let progress = request.only.is_none().then(|| Progress::of(&runs, request.seeds, true));
     let (figures, over) = match request.only {
         None => (figures.clone(), over_budget(&figures)),
         Some(seed) => costs_of_replay(runner, seed, figures, request.seeds, begin),
@@ -176,7 +181,7 @@ fn award_stars(runner: &Runner<'_>, request: Request, begin: &mut dyn FnMut(u64)
         live: true,
         lean,
         figures,
-        progress: None,
+        progress: progress.filter(|progress| !progress.is_usual()),
         shown,
         is_repeatable,
         changed,
@@ -243,6 +248,17 @@ impl Shown {
         summary::timeline(&self.story, &self.violation)
     }
 
+    /// What the run shows about the broken promise, as lines. A verdict and a learner's test both print them.
+    pub fn evidence(&self) -> Vec<String> {
+        let detail = self.broken.iter().flat_map(|broken| broken.detail.lines());
+        let mut lines: Vec<String> = detail.map(String::from).collect();
+        if let Some(since) = self.idle_since {
+            lines.push(format!("Nothing was left to happen: no member was called after {since},"));
+            lines.push("and in the end no alarm was set and no message was in transit.".into());
+        }
+        lines
+    }
+
     fn without_timeline(seed: u64, end: &End) -> Shown {
         let broken = if let End::Lost(lost) = end { Some(lost.broken.clone()) } else { None };
         Shown { broken, ..Shown::empty(seed) }
@@ -255,6 +271,7 @@ impl Shown {
             story: Trace::default(),
             violation: Vec::new(),
             idle_since: None,
+            misses: Vec::new(),
             about: Vec::new(),
             test: None,
         }
@@ -264,9 +281,10 @@ impl Shown {
 fn two_runs() -> Broken {
     Broken::new(
         "The same run gives the same result each time.",
-        "the first run was played twice, with different results.\n\
-         A process must keep everything in its state or on its disk, and nothing in a `static`.\n\
-         The order of a `HashMap` or `HashSet` and the system's clock also change between runs.",
+        "the first storm was run twice, with different results, and your file declares a `static`.\n\
+         All members share a `static`, and it survives their crashes, so a design must not depend on one.\n\
+         The runs do not show whether it caused the difference: the order of a `HashMap` or `HashSet`\n\
+         and the system's clock also change between runs.",
     )
 }
 

@@ -2,9 +2,10 @@
 //!
 //! A task is a [`World`], which defines the members, their requests, the faults and the promise. [`judge()`]
 //! runs a design with hundreds of seeds, then in a few [targeted](FIRST_TARGETED) storms, and then in many
-//! small ones whose faults are [aimed](AIMED) at the design's own calls. It awards three stars: *safe* (the
-//! promise is never broken), *live* (the group recovers in time) and *lean* (costs are low). For the first
-//! missing star, it looks for the failing run with the shortest verdict, or explains the cost.
+//! small ones whose faults are [aimed](AIMED) at the design's own calls. It awards three stars: *safe*
+//! (nothing happened that must never happen), *live* (what must eventually happen did so by its deadline) and
+//! *lean* (costs are low). Each requires the earlier ones. For the first missing star, it looks for the
+//! failing run with the shortest verdict, or explains the cost.
 //!
 //! A learner can also write a storm, and run it as a [`test()`].
 //!
@@ -15,6 +16,7 @@ mod cost;
 mod disruption;
 mod host;
 mod judge;
+mod member_call;
 mod partial_score;
 mod prints;
 mod queue;
@@ -34,6 +36,7 @@ mod world;
 pub use cost::{Evidence, Measured, Span};
 pub use disruption::{Act, Disruption, Members, Timed};
 pub use judge::{Figure, Judgement, Request, Shown, judge};
+pub use member_call::is_member_running;
 pub use partial_score::Progress;
 pub use random_faults::DisruptionMix;
 pub use rounds::DEFAULT_SEEDS;

@@ -1,5 +1,6 @@
 //! Simulates one design in one storm.
 
+pub(crate) mod fault_log;
 mod network;
 
 use std::collections::BTreeMap;
@@ -13,12 +14,14 @@ use trace::Trace;
 use crate::cost::{Evidence, Ledger, Trigger};
 use crate::disruption::Described;
 use crate::host::Host;
+use crate::member_call;
 use crate::prints::Print;
 use crate::queue::Queue;
 use crate::search::History;
 use crate::summary::{BEFORE, Delay, LOADS};
 use crate::world::Intent;
 use crate::{AIMED, Act, Context, Disruption, FIRST_TARGETED, LONG, Line, Lost, Star, Timed, World};
+use fault_log::{FaultLog, Miss, PendingCrash};
 use network::Packet;
 
 type RequestOf<W> = <<W as World>::Task as Task>::Request;
@@ -81,6 +84,8 @@ pub struct Run {
     pub(crate) delays: BTreeMap<u64, Delay>,
     /// What the design has printed. Empty unless the run is traced.
     pub(crate) prints: Vec<Print>,
+    /// The faults that had no effect. Empty unless the run is traced.
+    pub(crate) misses: Vec<Miss>,
     /// Empty unless the storm is aimed.
     pub(crate) history: History,
 }
@@ -134,6 +139,7 @@ pub fn run<W: World>(
         ledger: Ledger::default(),
         delays: BTreeMap::new(),
         prints: Vec::new(),
+        fault_log: FaultLog::default(),
         history: History::default(),
         step: 0,
         trace,
@@ -151,7 +157,18 @@ pub fn run<W: World>(
         }
     }
     let Play {
-        sum, order, idle_since, calls, loop_crashes, ledger, delays, prints, history, context, ..
+        sum,
+        order,
+        idle_since,
+        calls,
+        loop_crashes,
+        ledger,
+        delays,
+        prints,
+        fault_log,
+        history,
+        context,
+        ..
     } = play;
     let ended_at = context.now;
     Run {
@@ -167,12 +184,17 @@ pub fn run<W: World>(
         ledger,
         delays,
         prints,
+        misses: fault_log.misses(ended_at),
         history,
     }
 }
 
 enum Event<R> {
-    Act(Act<R>),
+    Request(Id, R),
+    /// See [`Act::Stop`].
+    Stop,
+    /// The fault with this index in the schedule begins.
+    Fault(usize, Disruption),
     Start(Id),
     Deliver(Packet),
     Alarm(Id, u64),
@@ -202,6 +224,7 @@ struct Play<'t, W: World> {
     ledger: Ledger,
     delays: BTreeMap<u64, Delay>,
     prints: Vec<Print>,
+    fault_log: FaultLog,
     history: History,
     /// The current call's step in the history.
     step: usize,
@@ -220,16 +243,29 @@ impl<W: World> Play<'_, W> {
         self.plan(self.context.storm_end, Event::Calm);
         let calm = if self.context.is_targeted { W::TARGETED_CALM } else { W::CALM };
         self.plan(self.context.storm_end + calm, Event::End);
-        for timed in schedule {
-            self.plan(timed.at, Event::Act(timed.act.clone()));
+        for (index, timed) in schedule.iter().enumerate() {
+            let event = match timed.act.clone() {
+                Act::Request(to, request) => Event::Request(to, request),
+                Act::Disruption(disruption) => {
+                    if self.trace.is_some() {
+                        self.fault_log.schedule(index, timed.at, disruption);
+                    }
+                    Event::Fault(index, disruption)
+                }
+                Act::Stop => Event::Stop,
+            };
+            self.plan(timed.at, event);
         }
         while let Some((at, event)) = self.queue.pop() {
             self.context.now = at;
             match event {
-                Event::Act(Act::Request(to, request)) => self.ask(to, request)?,
-                Event::Act(Act::Disruption(disruption)) => self.disrupt(disruption)?,
-                Event::Act(Act::Stop) if self.world.is_settled() => return Err(End::Stopped),
-                Event::Act(Act::Stop) => self.plan(at + STOP_RETRY, event),
+                Event::Request(to, request) => self.ask(to, request)?,
+                Event::Fault(index, disruption) => {
+                    self.fault_log.begin(index, self.context.storm_end, &self.context.up);
+                    self.disrupt(disruption)?;
+                }
+                Event::Stop if self.world.is_settled() => return Err(End::Stopped),
+                Event::Stop => self.plan(at + STOP_RETRY, event),
                 Event::Start(member) => self.start(member)?,
                 Event::Deliver(packet) => self.deliver(packet)?,
                 Event::Alarm(member, number) => self.fire_alarm(member, number)?,
@@ -262,7 +298,12 @@ impl<W: World> Play<'_, W> {
         self.queue.pending().all(|event| match event {
             Event::Alarm(member, number) => self.hosts[*member].alarms != *number,
             Event::Start(_) | Event::Deliver(_) => false,
-            Event::Act(_) | Event::Wake(_) | Event::Calm | Event::End => true,
+            Event::Request(..)
+            | Event::Stop
+            | Event::Fault(..)
+            | Event::Wake(_)
+            | Event::Calm
+            | Event::End => true,
         })
     }
 
@@ -354,6 +395,7 @@ impl<W: World> Play<'_, W> {
         host.paused = Millis::ZERO;
         let is_dead = host.is_dead;
         self.context.up[member] = false;
+        self.fault_log.crashed(self.context.now, member);
         if let Some(trace) = &mut self.trace {
             trace.down(self.context.now, &self.names[member]);
             if let Some(text) = describe_undone(undone, &self.names) {
@@ -383,7 +425,7 @@ impl<W: World> Play<'_, W> {
     fn ask(&mut self, to: Id, request: RequestOf<W>) -> Result<(), End> {
         let paused = self.hosts[to].paused;
         if paused > self.context.now {
-            self.plan(paused, Event::Act(Act::Request(to, request)));
+            self.plan(paused, Event::Request(to, request));
             return Ok(());
         }
         if let Some(trace) = &mut self.trace {
@@ -403,7 +445,7 @@ impl<W: World> Play<'_, W> {
             match intent {
                 Intent::Ask(to, request) => {
                     let at = self.context.now;
-                    self.plan(at, Event::Act(Act::Request(to, request)));
+                    self.plan(at, Event::Request(to, request));
                 }
                 Intent::Wake(at, token) => self.plan(at, Event::Wake(token)),
                 Intent::Kill(member) => {
@@ -452,8 +494,10 @@ impl<W: World> Play<'_, W> {
         let Some(actor) = &mut host.actor else { return Ok(()) };
         let (mut call, mut effects) = (Some(call), None);
         let mut run = || {
+            member_call::set_running(true);
             effects =
                 call.take().and_then(|call| catch_unwind(AssertUnwindSafe(|| actor.call(place, call))).ok());
+            member_call::set_running(false);
         };
         if let Some(trace) = &self.trace {
             let output = design::prints::capture(&mut run);
@@ -473,36 +517,7 @@ impl<W: World> Play<'_, W> {
         if self.context.is_aimed {
             self.step = self.history.record(self.context.now, member, trigger, cause, &effects);
         }
-        let mut crash = host.crash.take_if(|(steps, _)| effects.len() > *steps);
-        // Crash only while the member's link is idle. Queued messages survive a crash, so repeated restarts
-        // would flood a busy link.
-        let is_idle = self.context.lines[member].busy <= self.context.now;
-        let now = self.context.now;
-        let may_crash = crash.is_none() && is_idle && !effects.is_empty();
-        let skip = host.last_active.filter(|(at, _)| *at == now).map_or(0, |(_, earlier)| earlier + 1);
-        if may_crash {
-            host.last_active = Some((now, skip));
-            match host.loop_crash.take() {
-                Some((0, steps, after)) => {
-                    crash = Some((if is_request { effects.len() } else { steps }, after));
-                }
-                pending => host.loop_crash = pending.map(|(skip, steps, after)| (skip - 1, steps, after)),
-            }
-        }
-        if may_crash && host.loops_until > now {
-            let mut rng = Rng::new(mix(&[self.seed, member as u64, host.calls, 2]));
-            // Never crash in the middle of a request: the world counts it as received, so the member must be
-            // able to save it.
-            let steps = if is_request || rng.chance(50) {
-                effects.len()
-            } else {
-                rng.below(effects.len() as u64) as usize
-            };
-            crash = rng.chance(LOOP_CRASHES).then(|| (steps, Millis(rng.between(1, 5))));
-            if let Some((steps, after)) = crash {
-                self.loop_crashes.push((now, Disruption::CrashInCall { member, skip, steps, after }));
-            }
-        }
+        let crash = self.crash_in_call(member, effects.len(), is_request);
         let undone = effects.split_off(crash.map_or(usize::MAX, |(steps, _)| steps).min(effects.len()));
         for effect in effects {
             self.apply(member, effect)?;
@@ -511,6 +526,53 @@ impl<W: World> Play<'_, W> {
             Some((_, after)) => self.crash(member, after, &undone),
             None => Ok(()),
         }
+    }
+
+    /// Decides whether the member crashes in its current call, which has this many `effects`. Returns how many
+    /// of them still happen, and the delay until the restart.
+    fn crash_in_call(&mut self, member: Id, effects: usize, is_request: bool) -> Option<(usize, Millis)> {
+        let now = self.context.now;
+        let host = &mut self.hosts[member];
+        if host.crash.is_some() {
+            self.fault_log.examined(now, member, PendingCrash::AfterEffects, effects);
+        }
+        if let Some(crash) = host.crash.take_if(|(steps, _)| effects > *steps) {
+            self.fault_log.struck(now, member, PendingCrash::AfterEffects);
+            return Some(crash);
+        }
+
+        // Crash only while the member's link is idle. Queued messages survive a crash, so repeated restarts
+        // would flood a busy link.
+        if effects == 0 || self.context.lines[member].busy > now {
+            return None;
+        }
+        let skip = host.last_active.filter(|(at, _)| *at == now).map_or(0, |(_, earlier)| earlier + 1);
+        host.last_active = Some((now, skip));
+        let mut due = None;
+        if let Some((skip, steps, after)) = host.loop_crash.take() {
+            self.fault_log.examined(now, member, PendingCrash::InCall, effects);
+            match skip {
+                0 => due = Some((if is_request { effects } else { steps }, after)),
+                _ => host.loop_crash = Some((skip - 1, steps, after)),
+            }
+        }
+        if host.loops_until <= now {
+            return due.inspect(|_| self.fault_log.struck(now, member, PendingCrash::InCall));
+        }
+
+        // During a crash loop, the loop alone decides.
+        if due.is_some() {
+            self.fault_log.replaced(now, member, PendingCrash::InCall);
+        }
+        self.fault_log.examined(now, member, PendingCrash::Repeatedly, effects);
+        let mut rng = Rng::new(mix(&[self.seed, member as u64, host.calls, 2]));
+        // Never crash in the middle of a request: the world counts it as received, so the member must be able
+        // to save it.
+        let steps = if is_request || rng.chance(50) { effects } else { rng.below(effects as u64) as usize };
+        let after = rng.chance(LOOP_CRASHES).then(|| Millis(rng.between(1, 5)))?;
+        self.fault_log.struck(now, member, PendingCrash::Repeatedly);
+        self.loop_crashes.push((now, Disruption::CrashInCall { member, skip, steps, after }));
+        Some((steps, after))
     }
 
     fn remark(&mut self, member: Id, text: &str) {

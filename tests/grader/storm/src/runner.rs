@@ -9,6 +9,7 @@ use trace::Trace;
 
 use crate::cost::{self, Explanation, Traced, congestion, flood};
 use crate::prints::{self, Print};
+use crate::run::fault_log::Miss;
 use crate::run::{End, Run};
 use crate::script::source::source;
 use crate::search::{Search, Space};
@@ -148,7 +149,23 @@ impl Runner<'_> {
     pub(crate) fn replay(&self, storm: &Storm, begin: &mut dyn FnMut(u64)) -> Shown {
         begin(storm.seed);
         let shown = self.show(storm, None);
-        Shown { test: (!shown.violation.is_empty()).then(|| source(self, storm)), ..shown }
+        if shown.violation.is_empty() {
+            return shown;
+        }
+        let test = source(self, self.without_missed_crashes(storm, &shown.misses).as_ref().unwrap_or(storm));
+        Shown { test: Some(test), ..shown }
+    }
+
+    /// The storm without its crashes that never happened, if it has some and gives the same run without them.
+    /// They would make its test fail even after the design is corrected.
+    fn without_missed_crashes(&self, storm: &Storm, misses: &[Miss]) -> Option<Storm> {
+        let mut schedule = storm.schedule.clone();
+        for miss in misses.iter().rev().filter(|miss| miss.fault.is_crash()) {
+            schedule.remove(miss.index);
+        }
+        let run = |schedule: &[Timed<AnyRequest>]| (self.play)(storm.run_seed, schedule, None, None);
+        let is_shorter = schedule.len() < storm.schedule.len();
+        (is_shorter && run(&schedule).repeats(&run(&storm.schedule))).then_some(Storm { schedule, ..*storm })
     }
 
     pub(crate) fn show(&self, storm: &Storm, until: Option<u64>) -> Shown {
@@ -170,7 +187,7 @@ impl Runner<'_> {
             End::Lost(lost) if flood::is_flood(&run.end) => {
                 let mut shown = flood::explain(*seed, lost.broken, run.ledger, trace);
                 prints::add_to_stretch(&mut shown.story, &prints);
-                return Shown { violation: vec![shown.story.events.len() - 1], ..shown };
+                return Shown { violation: vec![shown.story.events.len() - 1], misses: run.misses, ..shown };
             }
             End::Lost(Lost { star, mut broken, about, reports }) => {
                 let backlog = congestion::explain(&run.ledger, &trace, run.ended_at);
@@ -191,7 +208,7 @@ impl Runner<'_> {
         };
         let (story, violation) = summary(trace, &facts);
         let (idle_since, about) = (run.idle_since, facts.about);
-        Shown { seed: *seed, broken, story, violation, idle_since, about, test: None }
+        Shown { seed: *seed, broken, story, violation, idle_since, misses: run.misses, about, test: None }
     }
 
     /// Plays a completed run again with a trace. Only a nondeterministic design can fail to complete it.

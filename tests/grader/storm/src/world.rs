@@ -11,9 +11,9 @@ use crate::{Evidence, Figure, Limits, Meter, Small, Timed};
 /// What a design can earn.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Star {
-    /// The promise is never broken.
+    /// Nothing happens that must never happen.
     Safe,
-    /// The group recovers in time after the storm.
+    /// What must eventually happen does so by its deadline. It is judged only if the design is safe.
     Live,
     /// The costs are within budget.
     Lean,
@@ -33,13 +33,13 @@ pub struct Lost {
 }
 
 impl Lost {
-    /// A safety violation: the promise was broken.
+    /// A safety violation: something has happened that must never happen, and nothing later can undo it.
     pub fn safe(promise: impl Into<String>, seen: impl Display) -> Lost {
         let broken = Broken::new(promise.into(), seen.to_string());
         Lost { star: Star::Safe, broken, about: Vec::new(), reports: Vec::new() }
     }
 
-    /// A liveness violation: something that should have happened did not happen in time.
+    /// A liveness violation: something that must eventually happen has not happened by its deadline.
     pub fn live(promise: impl Into<String>, seen: impl Display) -> Lost {
         Lost { star: Star::Live, ..Lost::safe(promise, seen) }
     }

@@ -313,6 +313,16 @@ mod tests {
         assert_eq!(Progress::load(&repo).unwrap().current_lab, Some(2));
     }
 
+    /// Earlier releases awarded *live* without *safe*.
+    #[test]
+    fn stored_stars_stay_until_their_design_is_scored_again() {
+        let (_folder, repo) = crate::fixture::small_workbook();
+        files::write(&path(&repo), "[exercises.\"7.10\"]\nstate = \"failed\"\nstars = [\"live\"]\n").unwrap();
+        let exercise = Score { id: "7.1".into(), state: State::Passed, ..Score::default() };
+        Progress::edit(&repo, |progress| progress.absorb(&Report::new(7, vec![exercise], None))).unwrap();
+        assert_eq!(Progress::load(&repo).unwrap().exercises["7.10"].stars, [Star::Live]);
+    }
+
     #[test]
     fn concurrent_edits_lose_no_changes() {
         let (_folder, repo) = crate::fixture::small_workbook();

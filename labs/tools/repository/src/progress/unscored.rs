@@ -5,6 +5,7 @@
 //! learner has done.
 
 use anyhow::Result;
+use formats::earlier_starters;
 use formats::region::{self, Region};
 use formats::scanner::{find_todo, is_todo, normalised};
 use lessons::exercise_id::ExerciseId;
@@ -55,7 +56,8 @@ impl Repo {
         }
         let is_changed = |region: &Region| {
             let code = normalised(&region.body(&text).join("\n"));
-            !is_todo(&code) && code != normalised(&exercise.first_body(region))
+            let is_earlier_starter = exercise.world.is_some() && earlier_starters::contains(&code);
+            !is_todo(&code) && code != normalised(&exercise.first_body(region)) && !is_earlier_starter
         };
         regions.iter().any(is_changed)
     }

@@ -8,7 +8,7 @@ use std::fmt::Write;
 use colored::Colorize;
 use formats::book_address::BookAddress;
 use formats::catalog::{Catalog, Exercise};
-use formats::report::{Cost, Star};
+use formats::report::{Cost, Star, Stars};
 
 use crate::verdict::{Outcome, Verdict};
 
@@ -265,24 +265,30 @@ impl Screen<'_> {
     fn task_lines(&self, out: &mut String, row: &Row) {
         let exercise = &row.exercise;
         let (stars, words, costs) = match &row.outcome {
+            // A verdict without a seed has no run.
+            Outcome::Judged(stars, Some(verdict)) if !stars.safe && verdict.seed.is_none() => {
+                (['☆'; 3], "not judged".to_string(), &[][..])
+            }
             // One storm cannot show that a design is safe or live, so a replay has no stars.
             Outcome::Judged(stars, _) if self.seed.is_some() => {
                 let words = match stars.named().into_iter().find(|(_, has_it)| !has_it) {
+                    Some((Star::Safe, _)) => "this storm fails: not safe, live not judged".into(),
                     Some((star, _)) => format!("this storm fails: not {star}"),
                     None => "this storm passes".into(),
                 };
                 ([if stars.all() { '✓' } else { '✗' }, ' ', ' '], words, &stars.costs[..])
             }
             Outcome::Judged(stars, _) => {
-                let all = stars.named();
-                let marks = all.map(|(_, has_it)| if has_it { '★' } else { '☆' });
-                // Only a safe and live design is judged on being lean.
-                let judged = if stars.safe && stars.live { &all[..] } else { &all[..2] };
-                let word = |(star, has_it): &(Star, bool)| {
-                    if *has_it { star.to_string() } else { format!("not {star}") }
+                let marks = stars.named().map(|(_, has_it)| if has_it { '★' } else { '☆' });
+                // A star is judged only if the earlier ones are earned. An unsafe run stops before its
+                // deadlines, so it shows nothing about liveness.
+                let words = match stars {
+                    Stars { safe: false, .. } => "not safe, live not judged",
+                    Stars { live: false, .. } => "safe, not live",
+                    Stars { lean: false, .. } => "safe, live, not lean",
+                    Stars { .. } => "safe, live, lean",
                 };
-                let words: Vec<String> = judged.iter().map(word).collect();
-                (marks, words.join(", "), &stars.costs[..])
+                (marks, words.to_string(), &stars.costs[..])
             }
             _ => (['☆'; 3], "your own design: not started".to_string(), &[][..]),
         };

@@ -91,11 +91,7 @@ impl Screen<'_> {
             self.paragraph(out, "Passed", &names.green().to_string(), &names);
         }
         let is_full_design = layout == Layout::Full && self.is_task(exercise);
-        // A design's timeline is longer than a screen, so anything above it would scroll away.
-        let ends_with_failure = is_full_design && !verdict.timeline.is_empty();
-        if !ends_with_failure {
-            self.failure(out, exercise, verdict, layout, context);
-        }
+        self.failure(out, exercise, verdict, layout, context);
         if verdict.diverged_earlier {
             indented(out, "  ", "Before that, your run had already diverged from the reference's run:");
         }
@@ -172,10 +168,6 @@ impl Screen<'_> {
             field(out, "Hint", &format!("cargo workbook hint {}", exercise.id));
         }
         out.push('\n');
-        if ends_with_failure {
-            self.failure(out, exercise, verdict, layout, context);
-            out.push('\n');
-        }
     }
 
     /// Prints the broken rule, and what happened.
@@ -213,9 +205,10 @@ impl Screen<'_> {
 
     pub(super) fn warn_of_nondeterminism(&self, out: &mut String, verdict: &Verdict) {
         const WARNING: &str = "Your design is nondeterministic: two runs of one storm differed. That costs no \
-            star, but a replay may pass although the mistake is still there. Use `BTreeMap` and `BTreeSet` \
-            instead of `HashMap` and `HashSet`, whose order changes, `io.now()` instead of the system's clock, \
-            and `io.random(…)` for random numbers.";
+            star, but a replay may pass although the mistake is still there. The runs do not show why. What \
+            can change between runs is the order of a `HashMap` or `HashSet` (unlike a `BTreeMap` or \
+            `BTreeSet`), the system's clock (unlike `io.now()`), and random numbers that are not from \
+            `io.random(…)`.";
         if verdict.is_nondeterministic {
             self.paragraph(out, "Warning", &WARNING.yellow().to_string(), WARNING);
         }

@@ -115,7 +115,8 @@ pub(crate) fn trials() -> Vec<Trial> {
     let trial = |name: &str, kind: &'static str, seed, present: &'static [&str], absent| {
         Trial::test(name, move || check(kind, seed, present, absent))
     };
-    let flood = &["of the `Stale` messages were sent in response to `Stale`", "each message causes the next"];
+    let flood =
+        &["of the `Stale` messages were sent from `message`, in response", "each message causes the next"];
     let warning = &["Never two leaders", "nondeterministic", "`HashMap`", "`HashSet`", "clock"];
     let idle = &["random storms: 0 of 5 pass", "no alarm was set"];
     let shortened = &["more lines: cargo workbook show 9.3", "epoch: 100, id: 0"];
@@ -123,7 +124,7 @@ pub(crate) fn trials() -> Vec<Trial> {
         trial("design_floods", "echo", Some("0"), flood, "★"),
         trial("design_sets_no_alarm", "no_alarm", None, idle, "nondeterministic"),
         trial("design_fails_in_hash_order", "unsafe_hash_order", None, warning, "rarer"),
-        trial("design_keeps_its_stars_in_hash_order", "hash_order", None, &["★★★"], "random storms"),
+        trial("design_keeps_its_stars_in_hash_order", "hash_order", None, &["★★★", "5 of 5 pass"], "rarer"),
         trial("design_is_warned_in_a_passing_replay", "hash_order", Some("0"), &["nondeterministic"], "★"),
         trial("design_has_a_long_timeline", "verbose", Some("0"), shortened, "no alarm"),
         trial("design_fails_rarely", "gives_up", None, &["5 of 5 pass; only a rarer kind"], "no alarm"),

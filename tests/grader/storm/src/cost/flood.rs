@@ -5,11 +5,12 @@ use core_types::{Broken, Millis};
 use trace::{Event, Kind, Trace};
 
 use super::excerpt::{LINES, copy, with_whole};
-use super::trace_annotations::Step;
 use super::{Ledger, MAX_PARTS, Measured, Message, Parts, Span, Traced, Trigger};
 use crate::{End, Shown};
 
-/// The rule that a flood breaks.
+/// The rule that a flood breaks. It is a liveness rule: no single message does harm, but an exchange must end
+/// eventually, and the limit is its deadline, counted in messages instead of time.
+///
 /// `cargo workbook hint` recognises this text: keep it equal to `formats::report::Design::BOUNDED_MESSAGES`.
 pub(crate) const RULE: &str = "The number of messages stays bounded.";
 
@@ -27,14 +28,14 @@ pub(crate) fn explain(seed: u64, mut broken: Broken, ledger: Ledger, trace: Trac
         kinds.add(&run.kind(message, is_wrapped), 1);
     }
     let commonest = kinds.largest().unwrap_or_default();
-    let (mut occasions, mut last) = (Parts::default(), None);
+    let (mut origins, mut last) = (Parts::default(), None);
     for message in run.ledger.messages.iter().filter(|message| run.kind(message, is_wrapped) == commonest) {
-        occasions.add(&occasion(&run, message, is_wrapped), 1);
+        origins.add(&run.ledger.origin(&run.trace, message, is_wrapped), 1);
         last = Some(message);
     }
     broken.detail += &table(kinds);
-    if let Some((occasion, count)) = occasions.0.iter().max_by_key(|(_, count)| count) {
-        broken.detail += &format!("\n{count} of the {commonest} messages were sent {occasion}");
+    if let Some((origin, count)) = origins.0.iter().max_by_key(|(_, count)| count) {
+        broken.detail += &format!("\n{count} of the {commonest} messages were sent {origin}");
     }
     let events = run.trace.events.len();
     let mut story = with_whole(excerpt(&run, last), run.trace);
@@ -60,25 +61,10 @@ fn table(mut kinds: Parts) -> String {
     table
 }
 
-fn sending_call(run: &Traced, message: &Message) -> Step {
-    let steps = &run.ledger.steps;
-    steps[steps.partition_point(|step| step.events <= message.id) - 1]
-}
-
 /// The index of the arrival that the sender of `message` was handling, if any.
 fn cause(run: &Traced, message: &Message) -> Option<usize> {
-    let call = sending_call(run, message);
+    let call = run.ledger.sending_call(message);
     (call.trigger == Trigger::Message).then(|| call.events - 1)
-}
-
-fn occasion(run: &Traced, message: &Message, is_wrapped: bool) -> String {
-    let received = cause(run, message).and_then(|arrival| run.message(arrival));
-    match (received, sending_call(run, message).trigger) {
-        (Some(received), _) => format!("in response to {} messages", run.kind(received, is_wrapped)),
-        (None, Trigger::Alarm) => "when an alarm fired".into(),
-        (None, Trigger::Start) => "at startup".into(),
-        (None, _) => "in response to requests".into(),
-    }
 }
 
 /// The chain of messages that led to `last` or, if that is only a request and its reply, the end of the run.

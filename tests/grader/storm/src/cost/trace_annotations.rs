@@ -2,7 +2,7 @@
 
 use core_types::Millis;
 use design::Id;
-use trace::Kind;
+use trace::{Kind, Trace};
 
 use super::{Span, Traced};
 
@@ -75,6 +75,34 @@ impl Ledger {
         self.steps.last().map(|step| step.at)
     }
 
+    /// Whether all messages have the same outer type, as in `Packet { epoch: 1, body: Ping }`.
+    pub(super) fn is_wrapped(&self, trace: &Trace) -> bool {
+        let mut kinds = self.messages.iter().map(|message| kind(label(trace, message.id), false));
+        kinds.next().is_some_and(|first| kinds.all(|kind| kind == first))
+    }
+
+    /// The call that has sent this message.
+    pub(super) fn sending_call(&self, message: &Message) -> Step {
+        self.steps[self.steps.partition_point(|step| step.events <= message.id) - 1]
+    }
+
+    /// Names the design's method that has sent this message and, for `message`, what it had received.
+    pub(super) fn origin(&self, trace: &Trace, message: &Message, is_wrapped: bool) -> String {
+        let call = self.sending_call(message);
+        match call.trigger {
+            Trigger::Start => "from `start`".into(),
+            Trigger::Alarm => "from `alarm`".into(),
+            Trigger::Request => "from `request`".into(),
+            Trigger::Message => match trace.events[call.events - 1].kind {
+                Kind::Receive { id } => {
+                    let received = kind(label(trace, id as usize), is_wrapped);
+                    format!("from `message`, in response to {received} messages")
+                }
+                _ => "from `message`".into(),
+            },
+        }
+    }
+
     pub(crate) fn alarm_set(&mut self) {
         if let Some(step) = self.steps.last_mut() {
             step.sets_alarm = true;
@@ -106,20 +134,23 @@ impl Traced {
 
     /// The text of the message with this ID.
     pub(super) fn label(&self, id: usize) -> &str {
-        match &self.trace.events[id].kind {
-            Kind::Send { label, .. } => label,
-            _ => "",
-        }
+        label(&self.trace, id)
     }
 
     pub(super) fn kind(&self, message: &Message, is_wrapped: bool) -> String {
         kind(self.label(message.id), is_wrapped)
     }
 
-    /// Whether all messages have the same outer type, as in `Packet { epoch: 1, body: Ping }`.
     pub(super) fn is_wrapped(&self) -> bool {
-        let mut kinds = self.ledger.messages.iter().map(|message| self.kind(message, false));
-        kinds.next().is_some_and(|first| kinds.all(|kind| kind == first))
+        self.ledger.is_wrapped(&self.trace)
+    }
+}
+
+/// The text of the message with this ID.
+pub(super) fn label(trace: &Trace, id: usize) -> &str {
+    match &trace.events[id].kind {
+        Kind::Send { label, .. } => label,
+        _ => "",
     }
 }
 

@@ -123,7 +123,7 @@ fn describe(run: &Traced, span: Span, kind: &str, messages: &[Message], first: &
         let peak = messages.iter().filter(|message| (first.at..first.at + PEAK).contains(&message.at));
         text += &format!("\n{} of them within {PEAK}, from {}", peak.count(), first.at);
     } else if lost * 4 >= bytes {
-        text += &format!("\n{} % of those bytes went to a cut link or a crashed member", lost * 100 / bytes);
+        text += &format!("\n{} % of those bytes were lost", lost * 100 / bytes);
     }
     let excess = |message: &&Message| message.lacked.map_or(0, |lacked| message.bytes.saturating_sub(lacked));
     let oversized: u64 = messages.iter().map(|one| excess(&one)).filter(|excess| *excess >= OVERSIZED).sum();

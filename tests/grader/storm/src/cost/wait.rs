@@ -56,6 +56,7 @@ pub(super) fn parts(run: &Traced, spans: &[Span], is_wrapped: bool) -> Parts {
                     parts.add(&format!("{kind} in transit"), took - queued);
                 }
                 None if step.trigger == Trigger::Alarm => parts.add("waiting for an alarm", took),
+                None if step.trigger == Trigger::Start => parts.add("waiting for a restart", took),
                 None => parts.add("waiting for a client's retry", took),
             }
             since = step.at;

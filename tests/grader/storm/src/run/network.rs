@@ -34,7 +34,7 @@ impl<W: World> Play<'_, W> {
         let limit = MAX_MESSAGES * self.context.storm_end.0.div_ceil(W::STORM.0.max(1)).max(1);
         if self.context.meter.messages > limit {
             self.remark(from, "exceeds the limit on messages");
-            let seen = format!("{limit} messages after {}", self.context.now);
+            let seen = format!("the run was stopped at {}, after {limit} messages", self.context.now);
             return Err(End::Lost(Lost::live(flood::RULE, seen)));
         }
         self.count(&bytes);
@@ -57,23 +57,16 @@ impl<W: World> Play<'_, W> {
         let mut arrives = on_time;
         let mut is_lost = rng.chance(loss::<W>(self.seed));
         let (mut again, mut held) = (None, None);
+        self.fault_log.sent(now, from, to);
         for (until, disruption) in &self.broken {
-            if *until <= now {
+            if *until <= now || !disruption.affects_link(from, to) {
                 continue;
             }
             match disruption {
-                Disruption::Cut { from: here, to: there, both, .. } => {
-                    is_lost |= here.has(from) && there.has(to) || *both && here.has(to) && there.has(from);
-                }
-                Disruption::Slow { from: here, to: there, by, .. } if here.has(from) && there.has(to) => {
-                    arrives += Millis(rng.between(0, by.0));
-                }
-                Disruption::Double { from: here, to: there, .. } if here.has(from) && there.has(to) => {
-                    again = Some(leaves + Millis(rng.between(1, 300)));
-                }
-                Disruption::Hold { from: here, to: there, until, .. } if here.has(from) && there.has(to) => {
-                    held = Some(arrives.max(*until));
-                }
+                Disruption::Cut { .. } => is_lost = true,
+                Disruption::Slow { by, .. } => arrives += Millis(rng.between(0, by.0)),
+                Disruption::Double { .. } => again = Some(leaves + Millis(rng.between(1, 300))),
+                Disruption::Hold { until, .. } => held = Some(arrives.max(*until)),
                 _ => {}
             }
         }

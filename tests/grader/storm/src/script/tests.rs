@@ -132,7 +132,7 @@ fn the_steps_of_the_scores_own_storms_are_allowed() {
                     ) => {
                         storm.crash(&W::name(member));
                     }
-                    Act::Disruption(disruption) => _ = storm.add(disruption),
+                    Act::Disruption(disruption) => _ = storm.add("any", disruption),
                     Act::Stop => {}
                 }
             }

@@ -10,6 +10,7 @@
     reason = "starters are written for a learner's crate"
 )]
 
+mod missed_steps;
 mod prints;
 
 use std::fs;
@@ -42,6 +43,18 @@ mod starter_9;
 fn failure<M: Member<Task: Judged>>(steps: impl FnOnce(&mut ScriptFor<M>)) -> String {
     let panic = catch_unwind(AssertUnwindSafe(|| storm::test::<M>(steps))).expect_err("the storm breaks it");
     *panic.downcast().expect("the message is formatted")
+}
+
+/// How the message of a test begins if one of its crashes never happens.
+const MISSED_CRASH: &str = "A crash never happened";
+
+/// Asserts that the reference `M` keeps its promises in a storm. If the storm was printed for a starter, one
+/// of its crashes may miss, because the reference makes other calls.
+fn assert_survives<M: Member<Task: Judged>>(steps: fn(&mut ScriptFor<M>), is_printed: bool) {
+    if let Err(panic) = catch_unwind(|| storm::test::<M>(steps)) {
+        let message: &String = panic.downcast_ref().expect("the message is formatted");
+        assert!(is_printed && message.trim_start().starts_with(MISSED_CRASH), "{message}");
+    }
 }
 
 /// The run in the verdict on `M`, in all storms or `only` in one.
@@ -90,7 +103,7 @@ macro_rules! storm {
                     where
                         M: design::Member<Task = <Reference as design::Member>::Task>,
                     {
-                        ::storm::test::<Reference>(steps);
+                        crate::assert_survives::<Reference>(steps, $folder == "printed");
                         let check: fn(&str, &dyn Fn() -> String) = $check;
                         check(concat!($folder, "/", stringify!($name), ".rs"), &|| {
                             crate::failure::<M>(steps)
