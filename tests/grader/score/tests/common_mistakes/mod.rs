@@ -115,8 +115,11 @@ pub(crate) fn trials() -> Vec<Trial> {
     let trial = |name: &str, kind: &'static str, seed, present: &'static [&str], absent| {
         Trial::test(name, move || check(kind, seed, present, absent))
     };
-    let flood =
-        &["of the `Stale` messages were sent from `message`, in response", "each message causes the next"];
+    let flood = &[
+        "of the `Stale` messages were sent from `message`,",
+        "in response to `Stale`",
+        "each message causes the next",
+    ];
     let warning = &["Never two leaders", "nondeterministic", "`HashMap`", "`HashSet`", "clock"];
     let idle = &["random storms: 0 of 5 pass", "no alarm was set"];
     let shortened = &["more lines: cargo workbook show 9.3", "epoch: 100, id: 0"];
