@@ -31,7 +31,7 @@ pub struct History {
 pub struct FailedStorm {
     /// The seed that replays it.
     pub seed: u64,
-    /// The value of `STORM_SEEDS`. A replay needs it, because a budget applies to the average of these storms.
+    /// The value of `STORM_SEEDS`. A replay needs it, because a budget applies to their average.
     pub storms: Option<u64>,
 }
 

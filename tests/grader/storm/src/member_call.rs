@@ -1,7 +1,7 @@
 //! Tells the score's watchdog whether the design's code or the judge's own is running.
 //!
-//! The judge can work for seconds without calling a member, for example to explain a flood. On a busy machine,
-//! the watchdog would take that for a call that never returns.
+//! The judge can work for seconds without calling a member, for example to explain a flood. On a busy
+//! machine, the watchdog would take that for a call that never returns.
 
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 

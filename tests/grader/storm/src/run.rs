@@ -528,8 +528,8 @@ impl<W: World> Play<'_, W> {
         }
     }
 
-    /// Decides whether the member crashes in its current call, which has this many `effects`. Returns how many
-    /// of them still happen, and the delay until the restart.
+    /// Decides whether the member crashes in its current call, which has this many `effects`. Returns how
+    /// many of them still happen, and the delay until the restart.
     fn crash_in_call(&mut self, member: Id, effects: usize, is_request: bool) -> Option<(usize, Millis)> {
         let now = self.context.now;
         let host = &mut self.hosts[member];

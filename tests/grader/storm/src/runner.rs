@@ -14,7 +14,7 @@ use crate::run::{End, Run};
 use crate::script::source::source;
 use crate::search::{Search, Space};
 use crate::summary::{Facts, summary};
-use crate::{AIMED, Figure, Lost, Shown, Star, Timed};
+use crate::{AIMED, DEFAULT_SEEDS, Figure, Lost, Shown, Star, Timed};
 
 /// How many runs are traced to estimate the parts of an average cost, and the calls after which fewer do.
 const SAMPLE: usize = 16;
@@ -83,6 +83,9 @@ impl Runner<'_> {
 
     /// Runs these seeds, or as many of them as fit into `enough_calls`. Unless a storm fails, it runs at
     /// least `min_runs`, however many calls they take.
+    ///
+    /// Thousands of schedules would fill the memory, so beyond the default number, a storm that passes is
+    /// returned without its schedule. [`Runner::storm`] generates it again.
     pub(crate) fn run_all(
         &self,
         seeds: Range<u64>,
@@ -97,8 +100,11 @@ impl Runner<'_> {
             if calls > enough_calls && (runs.len() as u64 >= min_runs || has_failed) {
                 break;
             }
-            let storm = self.storm(seed, begin);
+            let mut storm = self.storm(seed, begin);
             let run = self.run(&storm, begin);
+            if run.end == End::Kept && runs.len() as u64 >= DEFAULT_SEEDS {
+                storm.schedule = Vec::new();
+            }
             calls += run.calls;
             has_failed |= run.end != End::Kept;
             runs.push((storm, run));
@@ -243,7 +249,8 @@ impl Runner<'_> {
         };
         let Some((storm, _)) = runs.iter().max_by_key(|(_, run)| rank(run)) else { return Shown::empty(0) };
         let seed = storm.seed;
-        let Some((worst, prints)) = self.traced(storm, index, begin) else { return Shown::empty(seed) };
+        let storm = self.storm(seed, begin);
+        let Some((worst, prints)) = self.traced(&storm, index, begin) else { return Shown::empty(seed) };
         let above = |limit: u64| runs.iter().filter(|(_, run)| run.figures[index] > limit).count();
         let is_replay = runs.len() == 1;
         let intro = if is_replay {

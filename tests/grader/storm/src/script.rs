@@ -44,7 +44,7 @@ pub type ScriptFor<M> = Script<<<M as Member>::Task as Judged>::World>;
 /// Runs the design `M` in the storm that `steps` describe, and then through the task's usual checks after a
 /// storm. Costs are not judged, because their budgets apply to the average of many storms.
 ///
-/// A fault of the network that meets no message only causes a warning, because a design may rightly be silent.
+/// A fault of the network that meets no message only causes a warning: a correct design may be silent.
 ///
 /// # Panics
 /// With the timeline, if the design breaks a promise or panics, or if a crash of the storm never happens. At

@@ -55,3 +55,29 @@ fn only_the_traffic_that_the_figure_counts_is_listed() {
     assert!(parts(Measured::Bytes(span.of(1))).is_empty());
     assert!(parts(Measured::Bytes(Span { start: Millis(75), ..span })).is_empty());
 }
+
+#[test]
+fn a_backlog_names_the_methods_that_sent_its_repeats() {
+    let (mut trace, mut ledger, at) = (Trace::default(), Ledger::default(), Millis(10));
+    for trigger in [Trigger::Request, Trigger::Alarm, Trigger::Message, Trigger::Message] {
+        if trigger == Trigger::Message {
+            let id = trace.events.len();
+            ledger.sent(Message { id, at, from: 1, to: 0, bytes: 50, queued: Millis::ZERO, lacked: None });
+            let id = trace.send(at, "b", "a", "Ack");
+            trace.receive(at, id);
+        }
+        let id = trace.events.len();
+        ledger.called(at, 0, trigger, id);
+        ledger.sent(Message { id, at, from: 0, to: 1, bytes: 50, queued: Millis(500), lacked: None });
+        trace.send(at, "a", "b", "Data");
+    }
+    let text = congestion::explain(&ledger, &trace, at).unwrap();
+    assert_eq!(
+        Vec::from_iter(text.lines().skip(1)),
+        [
+            "3 of them repeat earlier ones. These were sent:",
+            "  2 from `message`, in response to `Ack` messages",
+            "  1 from `alarm`"
+        ]
+    );
+}

@@ -38,7 +38,7 @@ pub(super) fn warn(shown: &Shown, steps: &BTreeMap<usize, Step>) {
         // A broken promise ends the run, and with it the faults that might still have struck.
         if shown.violation.is_empty() || miss.end.1 != Ending::RunEnded {
             let warning = format!("\nwarning: {}\n", describe(shown, miss, &steps[&miss.index]));
-            // The test harness hides what a passing test prints with `eprintln!`, but not what it writes here.
+            // The test harness hides what a passing test prints with `eprintln!`, but not a direct write.
             let _ = io::stderr().write_all(warning.as_bytes());
         }
     }

@@ -110,6 +110,36 @@ fn a_request_is_written_as_the_expression_that_makes_it() {
     );
 }
 
+/// A design that is not live, because it does nothing.
+struct Idle;
+
+impl Member for Idle {
+    type Task = design::one_leader::OneLeader;
+    type Message = ();
+    type Disk = ();
+
+    fn start(_: Option<()>, _: &mut design::Io<Self>) -> Self {
+        Idle
+    }
+
+    fn message(&mut self, _: Id, (): (), _: &mut design::Io<Self>) {}
+
+    fn alarm(&mut self, _: &mut design::Io<Self>) {}
+}
+
+#[test]
+fn a_verdicts_test_has_only_the_crashes_that_happened() {
+    let mut script = Script::<OneLeaderWorld>::new();
+    script.crash_after_effects("node 0", 1);
+    script.crash("node 1").lasting(100);
+    script.crash("node 1").lasting(200);
+    let storm = Storm { seed: 0, run_seed: 0, schedule: untyped(&script.schedule) };
+    let shown = with_runner::<OneLeaderWorld, _>(launch::<Idle>, |runner| runner.replay(&storm, &mut |_| ()));
+    let test = shown.test.unwrap();
+    let crashes = Vec::from_iter(test.lines().map(str::trim).filter(|line| line.starts_with("storm.crash")));
+    assert_eq!(crashes, [r#"storm.crash("node 1").lasting(100);"#]);
+}
+
 /// Otherwise the test that a verdict offers would be refused.
 #[test]
 fn the_steps_of_the_scores_own_storms_are_allowed() {
