@@ -85,6 +85,7 @@ fn every_kind_of_crash_can_be_missed() {
     });
     assert_missed(&["`crash_in_call` at", "call number 2", "replica had 1 call with"], |storm| {
         write(storm);
+        storm.wait(10);
         storm.crash_in_call("replica", 1, 1);
     });
     assert_missed(&["`crash_repeatedly` at", "until 500ms", "had 0 calls"], |storm| {
