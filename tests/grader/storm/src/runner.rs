@@ -9,11 +9,12 @@ use trace::Trace;
 
 use crate::cost::{self, Explanation, Traced, congestion, flood};
 use crate::prints::{self, Print};
+use crate::run::fault_log::Miss;
 use crate::run::{End, Run};
 use crate::script::source::source;
 use crate::search::{Search, Space};
 use crate::summary::{Facts, summary};
-use crate::{AIMED, Figure, Lost, Shown, Star, Timed};
+use crate::{AIMED, DEFAULT_SEEDS, Figure, Lost, Shown, Star, Timed};
 
 /// How many runs are traced to estimate the parts of an average cost, and the calls after which fewer do.
 const SAMPLE: usize = 16;
@@ -82,6 +83,9 @@ impl Runner<'_> {
 
     /// Runs these seeds, or as many of them as fit into `enough_calls`. Unless a storm fails, it runs at
     /// least `min_runs`, however many calls they take.
+    ///
+    /// Thousands of schedules would fill the memory, so beyond the default number, a storm that passes is
+    /// returned without its schedule. [`Runner::storm`] generates it again.
     pub(crate) fn run_all(
         &self,
         seeds: Range<u64>,
@@ -96,8 +100,11 @@ impl Runner<'_> {
             if calls > enough_calls && (runs.len() as u64 >= min_runs || has_failed) {
                 break;
             }
-            let storm = self.storm(seed, begin);
+            let mut storm = self.storm(seed, begin);
             let run = self.run(&storm, begin);
+            if run.end == End::Kept && runs.len() as u64 >= DEFAULT_SEEDS {
+                storm.schedule = Vec::new();
+            }
             calls += run.calls;
             has_failed |= run.end != End::Kept;
             runs.push((storm, run));
@@ -148,7 +155,23 @@ impl Runner<'_> {
     pub(crate) fn replay(&self, storm: &Storm, begin: &mut dyn FnMut(u64)) -> Shown {
         begin(storm.seed);
         let shown = self.show(storm, None);
-        Shown { test: (!shown.violation.is_empty()).then(|| source(self, storm)), ..shown }
+        if shown.violation.is_empty() {
+            return shown;
+        }
+        let test = source(self, self.without_missed_crashes(storm, &shown.misses).as_ref().unwrap_or(storm));
+        Shown { test: Some(test), ..shown }
+    }
+
+    /// The storm without its crashes that never happened, if it has some and gives the same run without them.
+    /// They would make its test fail even after the design is corrected.
+    fn without_missed_crashes(&self, storm: &Storm, misses: &[Miss]) -> Option<Storm> {
+        let mut schedule = storm.schedule.clone();
+        for miss in misses.iter().rev().filter(|miss| miss.fault.is_crash()) {
+            schedule.remove(miss.index);
+        }
+        let run = |schedule: &[Timed<AnyRequest>]| (self.play)(storm.run_seed, schedule, None, None);
+        let is_shorter = schedule.len() < storm.schedule.len();
+        (is_shorter && run(&schedule).repeats(&run(&storm.schedule))).then_some(Storm { schedule, ..*storm })
     }
 
     pub(crate) fn show(&self, storm: &Storm, until: Option<u64>) -> Shown {
@@ -170,7 +193,7 @@ impl Runner<'_> {
             End::Lost(lost) if flood::is_flood(&run.end) => {
                 let mut shown = flood::explain(*seed, lost.broken, run.ledger, trace);
                 prints::add_to_stretch(&mut shown.story, &prints);
-                return Shown { violation: vec![shown.story.events.len() - 1], ..shown };
+                return Shown { violation: vec![shown.story.events.len() - 1], misses: run.misses, ..shown };
             }
             End::Lost(Lost { star, mut broken, about, reports }) => {
                 let backlog = congestion::explain(&run.ledger, &trace, run.ended_at);
@@ -191,7 +214,7 @@ impl Runner<'_> {
         };
         let (story, violation) = summary(trace, &facts);
         let (idle_since, about) = (run.idle_since, facts.about);
-        Shown { seed: *seed, broken, story, violation, idle_since, about, test: None }
+        Shown { seed: *seed, broken, story, violation, idle_since, misses: run.misses, about, test: None }
     }
 
     /// Plays a completed run again with a trace. Only a nondeterministic design can fail to complete it.
@@ -226,7 +249,8 @@ impl Runner<'_> {
         };
         let Some((storm, _)) = runs.iter().max_by_key(|(_, run)| rank(run)) else { return Shown::empty(0) };
         let seed = storm.seed;
-        let Some((worst, prints)) = self.traced(storm, index, begin) else { return Shown::empty(seed) };
+        let storm = self.storm(seed, begin);
+        let Some((worst, prints)) = self.traced(&storm, index, begin) else { return Shown::empty(seed) };
         let above = |limit: u64| runs.iter().filter(|(_, run)| run.figures[index] > limit).count();
         let is_replay = runs.len() == 1;
         let intro = if is_replay {
