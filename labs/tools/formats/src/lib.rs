@@ -10,7 +10,6 @@ pub mod cargo_folders;
 pub mod catalog;
 pub mod copy;
 pub mod digest;
-pub mod earlier_starters;
 mod error;
 pub mod files;
 pub mod history;

@@ -1,7 +1,6 @@
 //! The design task of a lab: judged by its outcome, and not compared with a reference.
 
 use core_types::Broken;
-use formats::earlier_starters;
 use formats::report::{Cost, Stars};
 use formats::run::OVER_BUDGET;
 use storm::{Figure, Judgement, Request, Shown};
@@ -26,8 +25,7 @@ pub struct Task {
 impl Task {
     /// Whether only comments or layout have changed, so that there is no design to judge yet.
     pub(crate) fn is_untouched(&self) -> bool {
-        let yours = source::design(self.yours);
-        yours == source::design(self.starter) || earlier_starters::contains(&yours)
+        source::design(self.yours) == source::design(self.starter)
     }
 
     /// Whether the keyword `static` occurs outside a line comment. The lifetime `'static` does not count.
@@ -128,26 +126,4 @@ fn verdict(shown: &Shown) -> Verdict {
         (None, None) => {}
     }
     verdict
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn is_untouched(yours: String) -> bool {
-        let starter = "// <exercise 5.9>\npub struct Process { renamed: u64 }\n// </exercise>\n";
-        Task { judge: |_, _| unreachable!("nothing is judged"), yours: yours.leak(), starter }.is_untouched()
-    }
-
-    #[test]
-    fn an_earlier_starter_is_untouched_until_its_code_changes() {
-        for earlier in earlier_starters::ALL {
-            let edited = |text| {
-                let body = earlier.replacen("impl Member", text, 1);
-                format!("use design::Io;\n// <exercise 5.9>\n{body}// </exercise>\n")
-            };
-            assert!(is_untouched(edited("// My plan: number the messages.\n\nimpl  Member")), "{earlier}");
-            assert!(!is_untouched(edited("const RETRY: u64 = 100;\nimpl Member")), "{earlier}");
-        }
-    }
 }

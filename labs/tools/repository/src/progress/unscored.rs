@@ -5,7 +5,6 @@
 //! learner has done.
 
 use anyhow::Result;
-use formats::earlier_starters;
 use formats::region::{self, Region};
 use formats::scanner::{find_todo, is_todo, normalised};
 use lessons::exercise_id::ExerciseId;
@@ -56,8 +55,7 @@ impl Repo {
         }
         let is_changed = |region: &Region| {
             let code = normalised(&region.body(&text).join("\n"));
-            let is_earlier_starter = exercise.world.is_some() && earlier_starters::contains(&code);
-            !is_todo(&code) && code != normalised(&exercise.first_body(region)) && !is_earlier_starter
+            !is_todo(&code) && code != normalised(&exercise.first_body(region))
         };
         regions.iter().any(is_changed)
     }
