@@ -81,8 +81,8 @@ pub enum Disruption {
     Crash { member: Id, steps: usize, after: Millis },
     /// The member crashes repeatedly, during or right after its calls, and restarts at once each time.
     CrashRepeatedly { member: Id, lasts: Millis },
-    /// One crash of a loop: the member crashes in its next call with effects, after `skip` such calls. Unlike
-    /// with `Crash`, all effects may happen first. Shrinking uses this to keep only the crashes that matter.
+    /// The member crashes in its next call with effects, after `skip` such calls. Unlike with `Crash`, all
+    /// effects may happen first. This singles out one call, for an aimed crash or one crash of a loop.
     CrashInCall { member: Id, skip: usize, steps: usize, after: Millis },
     /// The member is paused.
     Pause { member: Id, lasts: Millis },

@@ -11,7 +11,7 @@ use crate::rounds::{Rounds, run_random};
 use crate::run::{End, Run, run};
 use crate::runner::{AnyRequest, Played, Runner, fails, is_unsafe};
 use crate::search::Space;
-use crate::{FIRST_TARGETED, LONG, Progress, Small, Timed, World, summary};
+use crate::{Act, FIRST_TARGETED, LONG, Progress, Small, Timed, World, summary};
 
 /// A cost of a design, averaged over all runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -115,14 +115,22 @@ pub(crate) fn with_runner<W: World, T>(launch: Launch<W::Task>, then: impl FnOnc
                 let Small { schedule, faulty } = W::small(rng);
                 Small { schedule: untyped(&schedule), faulty }
             },
+            permits: |schedule| {
+                let schedule = typed(schedule);
+                schedule.iter().enumerate().all(|(index, timed)| match &timed.act {
+                    Act::Request(to, request) => W::forbids(*to, request, &schedule[..index]).is_none(),
+                    Act::Disruption(_) | Act::Stop => true,
+                })
+            },
         },
-        play: &|seed, schedule, until, trace| {
-            let typed = |request: &AnyRequest| request.downcast_ref().cloned().expect("drawn by this world");
-            let schedule: Vec<_> = schedule.iter().map(|timed| timed.map(typed)).collect();
-            run::<W>(launch, seed, &schedule, until, trace)
-        },
+        play: &|seed, schedule, until, trace| run::<W>(launch, seed, &typed(schedule), until, trace),
     };
     then(&runner)
+}
+
+fn typed<R: Clone + 'static>(schedule: &[Timed<AnyRequest>]) -> Vec<Timed<R>> {
+    let typed = |request: &AnyRequest| request.downcast_ref().cloned().expect("drawn by this world");
+    schedule.iter().map(|timed| timed.map(typed)).collect()
 }
 
 pub(crate) fn untyped<R: Clone + 'static>(schedule: &[Timed<R>]) -> Vec<Timed<AnyRequest>> {

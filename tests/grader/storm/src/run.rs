@@ -15,7 +15,7 @@ use crate::disruption::Described;
 use crate::host::Host;
 use crate::prints::Print;
 use crate::queue::Queue;
-use crate::search::History;
+use crate::search::{CallKind, History};
 use crate::summary::{BEFORE, Delay, LOADS};
 use crate::world::Intent;
 use crate::{AIMED, Act, Context, Disruption, FIRST_TARGETED, LONG, Line, Lost, Star, Timed, World};
@@ -214,13 +214,24 @@ impl<W: World> Play<'_, W> {
         if let Some(trace) = &mut self.trace {
             self.names.iter().for_each(|name| trace.host(name));
         }
+        // These faults begin first, so that they can affect the members' first calls.
+        let is_armed_first = |timed: &&Timed<RequestOf<W>>| {
+            timed.at == Millis::ZERO
+                && matches!(
+                    timed.act,
+                    Act::Disruption(Disruption::CrashInCall { .. } | Disruption::Hold { .. })
+                )
+        };
+        for timed in schedule.iter().filter(is_armed_first) {
+            self.plan(timed.at, Event::Act(timed.act.clone()));
+        }
         for member in 0..W::MEMBERS {
             self.plan(Millis::ZERO, Event::Start(member));
         }
         self.plan(self.context.storm_end, Event::Calm);
         let calm = if self.context.is_targeted { W::TARGETED_CALM } else { W::CALM };
         self.plan(self.context.storm_end + calm, Event::End);
-        for timed in schedule {
+        for timed in schedule.iter().filter(|timed| !is_armed_first(timed)) {
             self.plan(timed.at, Event::Act(timed.act.clone()));
         }
         while let Some((at, event)) = self.queue.pop() {
@@ -449,6 +460,7 @@ impl<W: World> Play<'_, W> {
             is_traced: self.trace.is_some(),
         };
         let is_request = matches!(call, Call::Request(_));
+        let kind = self.context.is_aimed.then(|| CallKind::of(&call));
         let Some(actor) = &mut host.actor else { return Ok(()) };
         let (mut call, mut effects) = (Some(call), None);
         let mut run = || {
@@ -470,26 +482,26 @@ impl<W: World> Play<'_, W> {
             self.remark(member, &format!("{occasion} it panics"));
             return Err(End::Panicked(member));
         };
-        if self.context.is_aimed {
-            self.step = self.history.record(self.context.now, member, trigger, cause, &effects);
+        if let Some(kind) = kind {
+            self.step = self.history.record(self.context.now, member, kind, cause, &effects);
         }
         let mut crash = host.crash.take_if(|(steps, _)| effects.len() > *steps);
-        // Crash only while the member's link is idle. Queued messages survive a crash, so repeated restarts
-        // would flood a busy link.
+        // A loop crashes a member only while its link is idle. Queued messages survive a crash, so repeated
+        // restarts would flood a busy link.
         let is_idle = self.context.lines[member].busy <= self.context.now;
         let now = self.context.now;
-        let may_crash = crash.is_none() && is_idle && !effects.is_empty();
+        let may_crash = crash.is_none() && !effects.is_empty();
         let skip = host.last_active.filter(|(at, _)| *at == now).map_or(0, |(_, earlier)| earlier + 1);
         if may_crash {
             host.last_active = Some((now, skip));
             match host.loop_crash.take() {
                 Some((0, steps, after)) => {
-                    crash = Some((if is_request { effects.len() } else { steps }, after));
+                    crash = Some((if is_request && steps == 0 { effects.len() } else { steps }, after));
                 }
                 pending => host.loop_crash = pending.map(|(skip, steps, after)| (skip - 1, steps, after)),
             }
         }
-        if may_crash && host.loops_until > now {
+        if may_crash && is_idle && host.loops_until > now {
             let mut rng = Rng::new(mix(&[self.seed, member as u64, host.calls, 2]));
             // Never crash in the middle of a request: the world counts it as received, so the member must be
             // able to save it.

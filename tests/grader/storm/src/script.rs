@@ -208,7 +208,7 @@ impl<W: World> Script<W> {
     }
 
     /// The member completes `skip` calls that have effects. It crashes in the next one, after at most this
-    /// many effects, or after all of them if the call is a request. It restarts as after
+    /// many effects, or after all of them if that is 0 and the call is a request. It restarts as after
     /// [`crash_after_effects`](Script::crash_after_effects).
     #[track_caller]
     pub fn crash_in_call(&mut self, member: &str, skip: usize, effects: usize) -> Fault<'_> {

@@ -14,9 +14,13 @@
 //! The search does not go on from those.
 
 mod aim;
+mod call_kind;
 mod history;
 mod plan;
+#[cfg(test)]
+mod tests;
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 use std::rc::Rc;
 
@@ -26,9 +30,10 @@ use crate::run::mix;
 use crate::runner::{AnyRequest, Storm};
 use crate::{Members, Timed};
 use aim::Aim;
+pub(crate) use call_kind::CallKind;
 pub(crate) use history::History;
 use history::Site;
-use plan::Plan;
+use plan::{Plan, Stage};
 
 /// The seeds of the aimed storms, which are numbered in the order of the search.
 pub const AIMED: Range<u64> = 2_000_000..2_100_000;
@@ -37,6 +42,8 @@ pub const AIMED: Range<u64> = 2_000_000..2_100_000;
 const DEPTH: usize = 4;
 /// The number of storms that are derived from one small storm.
 const STORMS_PER_ROOT: u64 = 24;
+/// One in this many small storms runs to its end, whatever the task's limits, to reveal the late sites.
+const ROOTS_PER_COMPLETE: u64 = 4;
 /// The size of the hash table that counts tries. A collision only makes two faults share their tries.
 const COUNTERS: usize = 1 << 16;
 
@@ -45,7 +52,8 @@ const COUNTERS: usize = 1 << 16;
 pub struct Limits {
     /// How long the group gets to react to a fault. It must cover the timeouts of a lean design.
     pub phase: Millis,
-    /// The longest time for which a message may be held back.
+    /// The longest time for which a message may be held back. If this is longer than the storm, a message can
+    /// also arrive after the storm, so the task's deadlines must allow for that.
     pub max_delay: Millis,
     /// Whether it matters which majority of the members can communicate.
     pub has_majorities: bool,
@@ -74,6 +82,8 @@ pub(crate) struct Space {
     pub(crate) end: Millis,
     pub(crate) limits: Limits,
     pub(crate) small: fn(&mut Rng) -> Small<AnyRequest>,
+    /// Whether the task [forbids](crate::World::forbids) none of the requests in a sorted schedule.
+    pub(crate) permits: fn(&[Timed<AnyRequest>]) -> bool,
 }
 
 /// A storm that has been run.
@@ -81,7 +91,7 @@ struct Node {
     plan: Plan,
     history: History,
     /// The sites at which the next fault can be aimed.
-    sites: Vec<Site>,
+    sites: Vec<(Stage, Site)>,
 }
 
 /// The state of a search. Call [`Search::next`] and [`Search::observe`] in turn.
@@ -101,6 +111,20 @@ pub(crate) struct Search {
     pending: Option<Plan>,
     /// The total [cost](Aim::cost) of the tries of each fault, at each site, in each position.
     tried: Vec<u64>,
+    /// The [urgent](Aim::is_urgent) faults that have been tried, each with the ID of its site.
+    tried_urgent: BTreeSet<(u64, u64)>,
+}
+
+/// A fault that could be added to a storm.
+struct Candidate {
+    /// The candidate with the lowest rank is tried. An urgent one has `None`.
+    rank: Option<u64>,
+    site: u64,
+    step: usize,
+    aim: Aim,
+    /// Its index in [`Search::tried`], and what a try adds there.
+    counter: usize,
+    cost: u64,
 }
 
 impl Search {
@@ -116,6 +140,7 @@ impl Search {
             last: None,
             pending: None,
             tried,
+            tried_urgent: BTreeSet::new(),
         }
     }
 
@@ -134,7 +159,8 @@ impl Search {
         let parent = self.last.take().or_else(|| self.root.clone());
         let plan = parent.and_then(|parent| self.extend(&parent));
         let plan = plan.unwrap_or_else(|| Plan::new(self.space, &mut self.rng));
-        let is_complete = self.rng.chance(self.space.limits.complete);
+        let is_complete = self.rng.chance(self.space.limits.complete)
+            || self.searched.is_multiple_of(STORMS_PER_ROOT * ROOTS_PER_COMPLETE);
         let storm = plan.storm(self.seed, is_complete);
         self.pending = Some(plan);
         self.searched += 1;
@@ -144,35 +170,64 @@ impl Search {
     /// Takes the calls of the storm that [`Search::next`] has returned.
     pub(crate) fn observe(&mut self, history: History) {
         let Some(plan) = self.pending.take() else { return };
-        let (depth, sites) = (plan.depth, history.sites(plan.window()));
+        let depth = plan.depth;
+        let sites = if depth < DEPTH { sites(&plan, &history) } else { Vec::new() };
         // Pauses have their own random numbers, so that they do not change which other faults are tried.
         let mut rng = Rng::new(self.seed);
         if depth == 0 || depth < DEPTH && rng.chance(self.space.limits.paused) {
             let is_complete = rng.chance(self.space.limits.complete);
             self.paused = plan.with_pause(&history, &mut rng).map(|plan| plan.storm(self.seed, is_complete));
         }
-        let node = (depth < DEPTH && !sites.is_empty()).then(|| Rc::new(Node { plan, history, sites }));
+        let node = (!sites.is_empty()).then(|| Rc::new(Node { plan, history, sites }));
         if depth == 0 { self.root = node } else { self.last = node }
     }
 
     /// Adds the fault that has been tried least, among those that are possible in the parent's run.
-    fn extend(&mut self, Node { plan, history, sites }: &Node) -> Option<Plan> {
-        let mut best: Option<(u64, usize, usize, Aim)> = None;
-        for site in sites {
-            let step = site.pick(&mut self.rng);
-            let position = plan.position(history.member(step));
-            let first = mix(&[site.id, position as u64]);
-            for aim in Aim::all(plan, history, step) {
-                let counter = first.wrapping_add(aim.id()) as usize % COUNTERS;
-                // A random fraction of the cost breaks ties, and lets cheap faults go first.
-                let rank = self.tried[counter] + self.rng.below(aim.cost(position));
-                if best.is_none_or(|(best, ..)| rank < best) {
-                    best = Some((rank, counter, step, aim));
-                }
+    fn extend(&mut self, parent: &Node) -> Option<Plan> {
+        let mut candidates = self.candidates(parent);
+        loop {
+            let best = (0..candidates.len()).min_by_key(|index| candidates[*index].rank)?;
+            let Candidate { site, step, aim, counter, cost, .. } = candidates.swap_remove(best);
+            self.tried[counter] += cost;
+            if aim.is_urgent() {
+                self.tried_urgent.insert((site, aim.id()));
+            }
+            if let Some(plan) = parent.plan.with(aim, &parent.history, step, &mut self.rng) {
+                return Some(plan);
             }
         }
-        let (_, counter, step, aim) = best?;
-        self.tried[counter] += aim.cost(plan.position(history.member(step)));
-        Some(plan.with(aim, history, step, &mut self.rng))
     }
+
+    /// The possible faults at one call of each site.
+    fn candidates(&mut self, Node { plan, history, sites }: &Node) -> Vec<Candidate> {
+        let mut candidates = Vec::new();
+        for (stage, site) in sites {
+            let step = site.pick(&mut self.rng);
+            let position = plan.position(history.member(step), *stage);
+            let first = mix(&[site.id, position as u64, u64::from(*stage == Stage::AfterStorm)]);
+            for aim in Aim::all(plan, history, step, *stage) {
+                let counter = first.wrapping_add(aim.id()) as usize % COUNTERS;
+                let cost = aim.cost(position, history, step);
+                let is_urgent = aim.is_urgent() && !self.tried_urgent.contains(&(site.id, aim.id()));
+                // A random fraction of the cost breaks ties, and lets cheap faults go first.
+                let rank = (!is_urgent).then(|| self.tried[counter] + self.rng.below(cost));
+                candidates.push(Candidate { rank, site: site.id, step, aim, counter, cost });
+            }
+        }
+        candidates
+    }
+}
+
+/// The sites of a run at which the next fault can be aimed. Faults that follow each other closely reveal the
+/// most, so a later call counts only if the reaction to the last fault lacks its site.
+fn sites(plan: &Plan, history: &History) -> Vec<(Stage, Site)> {
+    let mut sites: Vec<(Stage, Site)> = Vec::new();
+    for stage in [Stage::Reaction, Stage::Later, Stage::AfterStorm] {
+        for site in history.sites(plan.window(stage)) {
+            if stage != Stage::Later || sites.iter().all(|(_, known)| known.id != site.id) {
+                sites.push((stage, site));
+            }
+        }
+    }
+    sites
 }

@@ -1,7 +1,10 @@
 //! The faults that can be aimed at one call.
 
+use core_types::Millis;
+
+use super::CallKind;
 use super::history::{Gap, History, Old};
-use super::plan::{Plan, Position};
+use super::plan::{Plan, Position, Stage};
 use crate::run::mix;
 
 /// What happens to the member that is called, and to its links.
@@ -15,14 +18,20 @@ pub(super) struct Aim {
 #[derive(Clone, Copy)]
 pub(super) enum Event {
     Nothing,
-    /// It crashes during the call, in the gap with this index, and restarts at once.
-    CrashIn(usize, Gap),
+    /// It crashes during the call, in this gap, and restarts at once.
+    CrashIn(Gap),
     /// It crashes right after the call, and restarts at once.
     CrashAfter,
     /// So do all members that may crash.
     PowerFailure,
-    /// It receives messages that were held back.
+    /// It receives one round of recent messages, which were held back.
     Late(Old),
+    /// It receives a [backlog](History::backlog) of any age, which begins with a message of this shape.
+    Backlog(u64),
+    /// It receives the next scheduled request at once, whichever member that was meant for.
+    NextRequest,
+    /// It receives the last scheduled request, whichever member has had that already.
+    LastRequest,
 }
 
 /// Whom the member can reach afterwards.
@@ -50,7 +59,7 @@ pub(super) enum Links {
 
 impl Aim {
     /// The faults that the task allows at this step.
-    pub(super) fn all(plan: &Plan, history: &History, step: usize) -> Vec<Aim> {
+    pub(super) fn all(plan: &Plan, history: &History, step: usize, stage: Stage) -> Vec<Aim> {
         use Links::{Alone, Healed, InPair, Muted, OneCut, OtherSide, OtherSideOnly, RepliesLost, Unchanged};
         let member = history.member(step);
         let mut aims = Vec::with_capacity(64);
@@ -58,6 +67,27 @@ impl Aim {
             let possible = links.iter().filter(|links| plan.allows(**links, history, step));
             aims.extend(possible.map(|links| Aim { event, links: *links }));
         };
+        if history.changes_state(step) {
+            for shape in history.sender_shapes(step, plan.holdable(history.time(step))) {
+                add(Event::Backlog(shape), &[Unchanged]);
+            }
+        }
+        if stage == Stage::AfterStorm {
+            return aims;
+        }
+        if plan.faulty.has(member) {
+            for gap in history.gaps(step) {
+                add(Event::CrashIn(gap), &[Unchanged, OtherSide]);
+            }
+        }
+        // A member that has just started has no state to lose, and the others have yet to start.
+        if history.time(step) == Millis::ZERO && history.kind(step) == CallKind::StartWithoutDisk {
+            return aims;
+        }
+        if plan.faulty.has(member) {
+            add(Event::CrashAfter, &[Unchanged, Muted, OtherSide]);
+            add(Event::PowerFailure, &[Unchanged, OtherSide]);
+        }
         if history.has_effects(step) {
             add(
                 Event::Nothing,
@@ -67,12 +97,9 @@ impl Aim {
                 add(Event::Late(old), &[Unchanged, Healed, Muted]);
             }
         }
-        if plan.faulty.has(member) {
-            for (index, gap) in history.gaps(step).into_iter().enumerate() {
-                add(Event::CrashIn(index, gap), &[Unchanged, OtherSide]);
-            }
-            add(Event::CrashAfter, &[Unchanged, Muted, OtherSide]);
-            add(Event::PowerFailure, &[Unchanged, OtherSide]);
+        if history.changes_state(step) || matches!(history.kind(step), CallKind::Request(_)) {
+            add(Event::NextRequest, &[Unchanged, Muted]);
+            add(Event::LastRequest, &[Unchanged]);
         }
         aims
     }
@@ -84,27 +111,38 @@ impl Aim {
             Event::CrashAfter => 1,
             Event::PowerFailure => 2,
             Event::Late(Old::Replies) => 3,
-            Event::CrashIn(index, _) => 4 + index as u64,
+            Event::NextRequest => 4,
+            Event::LastRequest => 5,
+            Event::CrashIn(gap) => 6 + gap.id,
             Event::Late(Old::SentBy(shape)) => mix(&[shape]),
+            Event::Backlog(shape) => mix(&[shape, 1]),
         };
         event << 4 | self.links as u64
     }
 
+    /// Whether the fault is tried once at each site before any other, whatever its cost. A task with
+    /// expensive runs has time for only a few of the other faults.
+    pub(super) fn is_urgent(self) -> bool {
+        matches!((self.event, self.links), (Event::CrashIn(_), Links::Unchanged))
+    }
+
     /// How much one try counts. A fault with half the cost is tried twice as often, and the cheap ones are
     /// those that most often reveal a mistake.
-    pub(super) fn cost(self, position: Position) -> u64 {
+    pub(super) fn cost(self, position: Position, history: &History, step: usize) -> u64 {
         use Links::{Alone, Muted, OtherSide, OtherSideOnly, RepliesLost};
         let is_partitioned = position != Position::Connected;
         match (self.event, self.links) {
-            (Event::CrashIn(_, Gap { is_exposed: true, .. }), OtherSide) if is_partitioned => 20,
-            (Event::CrashIn(_, Gap { is_exposed: true, .. }), _) => 100,
+            (Event::CrashIn(Gap { is_exposed: true, .. }), OtherSide) if is_partitioned => 20,
+            (Event::CrashIn(Gap { is_exposed: true, .. }), _) => 100,
             (Event::Late(Old::Replies), Muted) => 40,
             (Event::Late(Old::Replies), _) => 100,
             (Event::CrashAfter, OtherSide) if is_partitioned => 200,
             (Event::Nothing, RepliesLost) => 200,
             (Event::Nothing, Alone | OtherSide | OtherSideOnly) => 400,
             (Event::CrashAfter, Links::Unchanged) => 400,
-            (Event::Late(_), _) => 3200,
+            (Event::Backlog(_), _) if history.saves(step) => 800,
+            (Event::NextRequest, _) if matches!(history.kind(step), CallKind::Request(_)) => 800,
+            (Event::Late(_) | Event::Backlog(_) | Event::NextRequest | Event::LastRequest, _) => 3200,
             _ => 1600,
         }
     }

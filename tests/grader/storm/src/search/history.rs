@@ -6,34 +6,42 @@ use std::ops::Range;
 use core_types::{Millis, Rng};
 use design::{Effect, Id};
 
+use super::CallKind;
 use crate::Members;
-use crate::cost::Trigger;
 use crate::run::mix;
 
 /// Only this many changes between kinds of effect distinguish two calls. Otherwise, a loop that alternates
 /// between two kinds would be a new site for each number of iterations.
 const SHAPE_LENGTH: usize = 6;
+/// In a call with many gaps, crashes are aimed at this many of the first and of the last.
+const FIRST_GAPS: usize = 6;
+const LAST_GAPS: usize = 3;
 /// Messages that are sent within this time count as one round.
 pub(super) const ROUND: Millis = Millis(10);
-/// How far back to look for a member's old messages, in calls of the whole group.
+/// How far back to look for a member's recent messages, in calls of the whole group.
 const LOOK_BACK: usize = 400;
+/// The most messages in a [backlog](History::backlog). More could congest the links of a correct design.
+const BACKLOG: usize = 8;
 
 /// The calls of an aimed storm, in order. A *step* is an index into them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct History {
     calls: Vec<Call>,
     actions: Vec<Action>,
+    /// For each member, the steps that have sent it a message, once for each message.
+    inboxes: Vec<Vec<usize>>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Call {
     at: Millis,
     member: Id,
+    kind: CallKind,
     /// The step that sent the message which this call handles.
     cause: Option<usize>,
     /// The effects, including those that a crash prevented.
     actions: Range<usize>,
-    /// A hash of the trigger and the kinds of the effects.
+    /// A hash of the kinds of the call and of its effects.
     shape: u64,
 }
 
@@ -60,13 +68,15 @@ pub(super) struct Site {
 /// A place between two effects of a call.
 #[derive(Clone, Copy)]
 pub(super) struct Gap {
+    /// Identifies the gap among those of a site, whose calls differ in the number of messages and reports.
+    pub(super) id: u64,
     /// The number of effects before it.
     pub(super) effects: usize,
     /// Whether a message or a report comes before it, and a save after it.
     pub(super) is_exposed: bool,
 }
 
-/// Messages that one member was sent in one round.
+/// The messages that one member was sent by some others, from the time `first` to `last`.
 #[derive(Clone, Copy)]
 pub(super) struct Batch {
     pub(super) from: Members,
@@ -101,7 +111,7 @@ impl History {
         &mut self,
         at: Millis,
         member: Id,
-        trigger: Trigger,
+        kind: CallKind,
         cause: Option<usize>,
         effects: &[Effect<R>],
     ) -> usize {
@@ -112,9 +122,31 @@ impl History {
             Effect::Save { .. } => Action::Save,
             Effect::Report(_) => Action::Report,
         }));
-        let shape = shape(trigger, &self.actions[first..], cause.map(|cause| self.member(cause)));
-        self.calls.push(Call { at, member, cause, actions: first..self.actions.len(), shape });
-        self.calls.len() - 1
+        self.add_call(at, member, kind, cause, first)
+    }
+
+    /// Adds the call whose actions begin at the index `first`. Unlike `record`, this is not generic, so it is
+    /// compiled with optimisation.
+    fn add_call(
+        &mut self,
+        at: Millis,
+        member: Id,
+        kind: CallKind,
+        cause: Option<usize>,
+        first: usize,
+    ) -> usize {
+        let step = self.calls.len();
+        for action in &self.actions[first..] {
+            if let Action::Send(to) = *action {
+                if self.inboxes.len() <= to {
+                    self.inboxes.resize(to + 1, Vec::new());
+                }
+                self.inboxes[to].push(step);
+            }
+        }
+        let shape = shape(kind, &self.actions[first..], cause.map(|cause| self.member(cause)));
+        self.calls.push(Call { at, member, kind, cause, actions: first..self.actions.len(), shape });
+        step
     }
 
     pub(super) fn time(&self, step: usize) -> Millis {
@@ -133,6 +165,26 @@ impl History {
         !self.actions(step).is_empty()
     }
 
+    pub(super) fn kind(&self, step: usize) -> CallKind {
+        self.calls[step].kind
+    }
+
+    pub(super) fn saves(&self, step: usize) -> bool {
+        self.actions(step).contains(&Action::Save)
+    }
+
+    /// Whether this call visibly changes the member's state: it saves or reports something.
+    pub(super) fn changes_state(&self, step: usize) -> bool {
+        self.actions(step).iter().any(|action| matches!(action, Action::Report | Action::Save))
+    }
+
+    /// The number of calls with effects that this step's member has had earlier in the same millisecond.
+    pub(super) fn earlier_calls_at_once(&self, step: usize) -> usize {
+        let Call { at, member, .. } = self.calls[step];
+        let simultaneous = (0..step).rev().take_while(|earlier| self.time(*earlier) == at);
+        simultaneous.filter(|earlier| self.member(*earlier) == member && self.has_effects(*earlier)).count()
+    }
+
     /// Whether this call sends to a member that it does not just reply to.
     pub(super) fn begins_round(&self, step: usize) -> bool {
         let sender = self.calls[step].cause.map(|cause| self.member(cause));
@@ -146,7 +198,7 @@ impl History {
         let (mut latest, mut decisive) = (BTreeMap::new(), Vec::new());
         let calls = self.calls.iter().enumerate().take_while(|(_, call)| call.at < period.end);
         for (step, call) in calls.filter(|(_, call)| call.at >= period.start && members.has(call.member)) {
-            if self.actions(step).iter().any(|action| matches!(action, Action::Report | Action::Save)) {
+            if self.changes_state(step) {
                 decisive.extend(latest.remove(&call.member));
             }
             if self.begins_round(step) {
@@ -165,6 +217,9 @@ impl History {
     /// what is in memory.
     pub(super) fn sites(&self, period: Range<Millis>) -> Vec<Site> {
         let mut sites: Vec<Site> = Vec::new();
+        if period.is_empty() {
+            return sites;
+        }
         for (step, call) in self.calls.iter().enumerate().take_while(|(_, call)| call.at < period.end) {
             let id = self.site(step);
             let index = sites.iter().position(|site| site.id == id).unwrap_or_else(|| {
@@ -196,24 +251,33 @@ impl History {
     }
 
     /// The places in a call where a crash makes a difference. A lost alarm makes none, because a crash
-    /// cancels it anyway, and a crash between two messages is like the loss of the second.
+    /// cancels it anyway. A series of messages or reports is interrupted only after its first.
     pub(super) fn gaps(&self, step: usize) -> Vec<Gap> {
         let actions = self.actions(step);
-        let mut gaps = Vec::new();
-        for effects in 1..actions.len() {
-            let (before, after) = actions.split_at(effects);
-            let next = after.iter().find(|action| **action != Action::Alarm);
-            match (before[effects - 1], next) {
-                (Action::Alarm, _) | (_, None) => {}
-                (Action::Send(_), Some(Action::Send(_))) | (Action::Report, Some(Action::Report)) => {}
-                _ => {
-                    let is_visible = |action: &Action| matches!(action, Action::Send(_) | Action::Report);
-                    let is_exposed = before.iter().any(is_visible) && after.contains(&Action::Save);
-                    gaps.push(Gap { effects, is_exposed });
-                    if gaps.len() == SHAPE_LENGTH {
-                        break;
-                    }
+        let last_save = actions.iter().rposition(|action| *action == Action::Save);
+        let mut gaps: Vec<Gap> = Vec::new();
+        let (mut boundaries, mut is_visible) = (0, false);
+        for (index, action) in actions.iter().enumerate().filter(|(_, action)| **action != Action::Alarm) {
+            let effects = index + 1;
+            let Some(next) = actions[effects..].iter().find(|next| **next != Action::Alarm) else { break };
+            is_visible |= *action != Action::Save;
+            if matches!((action, next), (Action::Send(_), Action::Send(_)) | (Action::Report, Action::Report))
+            {
+                let id = 2 * boundaries;
+                if gaps.last().is_none_or(|gap| gap.id != id) {
+                    gaps.push(Gap { id, effects, is_exposed: false });
                 }
+            } else {
+                let is_exposed = is_visible && last_save.is_some_and(|save| save >= effects);
+                gaps.push(Gap { id: 2 * boundaries + 1, effects, is_exposed });
+                boundaries += 1;
+            }
+        }
+        // The gaps in the middle of a long call are those of a loop. Its end may hold the only save.
+        if gaps.len() > FIRST_GAPS + LAST_GAPS {
+            gaps.drain(FIRST_GAPS..gaps.len() - LAST_GAPS);
+            for (id, gap) in (2 * FIRST_GAPS as u64..).zip(&mut gaps[FIRST_GAPS..]) {
+                gap.id = id;
             }
         }
         gaps
@@ -265,12 +329,56 @@ impl History {
         }
         Some(batch)
     }
+
+    /// The steps before this one that sent a message to its member in the period, the earliest first.
+    fn inbox(&self, step: usize, period: Range<Millis>) -> &[usize] {
+        let inbox = self.inboxes.get(self.member(step)).map_or(&[][..], Vec::as_slice);
+        let end = inbox.partition_point(|sender| *sender < step && self.time(*sender) < period.end);
+        let start = inbox[..end].partition_point(|sender| self.time(*sender) < period.start);
+        &inbox[start..end]
+    }
+
+    /// The shapes of the calls that sent a message to this step's member in the period.
+    pub(super) fn sender_shapes(&self, step: usize, period: Range<Millis>) -> Vec<u64> {
+        let mut shapes = Vec::new();
+        for sender in self.inbox(step, period) {
+            let shape = self.calls[*sender].shape;
+            if !shapes.contains(&shape) {
+                shapes.push(shape);
+            }
+        }
+        shapes
+    }
+
+    /// Picks a few successive messages that this step's member was sent in the period. The first is from a
+    /// call with this shape, often the earliest, which is the most outdated. The others raise the chance that
+    /// one concerns the same key or term as this step.
+    pub(super) fn backlog(
+        &self,
+        step: usize,
+        shape: u64,
+        period: Range<Millis>,
+        rng: &mut Rng,
+    ) -> Option<Batch> {
+        let inbox = self.inbox(step, period);
+        let starts: Vec<usize> =
+            (0..inbox.len()).filter(|index| self.calls[inbox[*index]].shape == shape).collect();
+        let start = *if rng.chance(50) { starts.first() } else { rng.pick(&starts) }?;
+        // A later message can repair what an earlier one has broken, so some backlogs have only one.
+        let length = if rng.chance(30) { 1 } else { BACKLOG };
+        let senders = &inbox[start..inbox.len().min(start + length)];
+        Some(Batch {
+            from: senders.iter().map(|sender| self.member(*sender)).collect(),
+            first: self.time(*senders.first()?),
+            last: self.time(*senders.last()?),
+        })
+    }
 }
 
-/// Hashes a call's trigger and the kinds of its effects. A series of one kind counts as one effect, and a
+/// Hashes the kinds of a call and of its effects. A series of one kind counts as one effect, and a
 /// reply to `sender` differs from other messages.
-fn shape(trigger: Trigger, actions: &[Action], sender: Option<Id>) -> u64 {
-    let (mut shape, mut last, mut length) = (trigger as u64 + 1, 0, 0);
+fn shape(call: CallKind, actions: &[Action], sender: Option<Id>) -> u64 {
+    let (mut shape, mut last, mut length) = (call.id(), 0, 0);
     for action in actions {
         let kind = match action {
             Action::Send(to) if Some(*to) == sender => 1,

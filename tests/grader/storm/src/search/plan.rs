@@ -6,8 +6,8 @@ use core_types::{Millis, Rng};
 use design::Id;
 
 use super::aim::{Aim, Event, Links};
-use super::history::{Batch, History, ROUND};
-use super::{AIMED, Small, Space};
+use super::history::{Batch, Gap, History, ROUND};
+use super::{AIMED, CallKind, Small, Space};
 use crate::disruption::sort_by_time;
 use crate::runner::{AnyRequest, Storm};
 use crate::targeted::fault;
@@ -57,6 +57,17 @@ pub(super) enum Position {
     InMinority,
 }
 
+/// When a call happens, in relation to the last aimed fault.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Stage {
+    /// Within a phase, while the group reacts to that fault.
+    Reaction,
+    /// In the rest of the storm, when the network has healed.
+    Later,
+    /// No fault may begin any more, but a held message can still arrive.
+    AfterStorm,
+}
+
 impl Network {
     const WHOLE: Network = Network { faults: Vec::new(), side: Members::ALL };
 
@@ -80,11 +91,11 @@ impl Plan {
         plan
     }
 
-    pub(super) fn position(&self, member: Id) -> Position {
+    pub(super) fn position(&self, member: Id, stage: Stage) -> Position {
         let (Network { faults, side }, members) = (&self.network, self.space.members);
         let own = if side.has(member) { *side } else { side.others() };
         match () {
-            () if faults.is_empty() => Position::Connected,
+            () if faults.is_empty() || stage != Stage::Reaction => Position::Connected,
             () if faults.iter().any(|(_, fault)| matches!(fault, Disruption::Pause { .. })) => {
                 Position::Ahead
             }
@@ -93,17 +104,35 @@ impl Plan {
         }
     }
 
-    /// The period in which the next fault can begin. Its phase must end within the storm.
-    pub(super) fn window(&self) -> Range<Millis> {
+    /// When the network heals, unless another fault follows.
+    fn phase_end(&self) -> Millis {
+        self.since + self.space.limits.phase
+    }
+
+    /// The period of the calls at which the next fault can be aimed in this stage.
+    pub(super) fn window(&self, stage: Stage) -> Range<Millis> {
         let Space { end, limits, .. } = self.space;
-        self.since + TICK..(self.since + limits.phase).min(end.since(limits.phase))
+        let next = if self.depth == 0 { Millis::ZERO } else { self.since + TICK };
+        // A member that crashes must be running again when the storm ends.
+        let last = end.since(RESTARTED);
+        match stage {
+            Stage::Reaction => next..self.phase_end().min(last),
+            Stage::Later => self.phase_end()..last,
+            Stage::AfterStorm if limits.max_delay > end && self.since < end => end..end + limits.max_delay,
+            Stage::AfterStorm => end..end,
+        }
+    }
+
+    /// When a message must have been sent, so that it can be held back until just after the time `at`.
+    pub(super) fn holdable(&self, at: Millis) -> Range<Millis> {
+        (at + TICK).since(self.space.limits.max_delay)..at.min(self.space.end)
     }
 
     pub(super) fn storm(&self, seed: u64, is_complete: bool) -> Storm {
-        let end = self.since + self.space.limits.phase;
+        let end = self.phase_end();
         let mut schedule = self.schedule.clone();
         schedule.extend(self.network.until(end));
-        if !is_complete {
+        if !is_complete && self.since < self.space.end {
             schedule.push(Timed { at: end + AFTERMATH, act: Act::Stop });
         }
         sort_by_time(&mut schedule);
@@ -112,10 +141,12 @@ impl Plan {
 
     /// Whether the task allows this change of links at this step, and whether it would change anything.
     pub(super) fn allows(&self, links: Links, history: &History, step: usize) -> bool {
-        let member = history.member(step);
+        let (at, member) = (history.time(step), history.member(step));
         match links {
             Links::Unchanged => true,
-            Links::Healed => !self.network.faults.is_empty(),
+            // A change of links lasts for a phase, which must end within the storm.
+            _ if at + self.space.limits.phase > self.space.end => false,
+            Links::Healed => !self.network.faults.is_empty() && at < self.phase_end(),
             _ if !self.faulty.has(member) => false,
             Links::Muted | Links::OneCut => !history.peers(step).is_empty(),
             Links::RepliesLost => history.begins_round(step),
@@ -126,37 +157,70 @@ impl Plan {
         }
     }
 
-    /// This plan with one more fault, at a step of its run.
-    pub(super) fn with(&self, aim: Aim, history: &History, step: usize, rng: &mut Rng) -> Plan {
+    /// This plan with one more fault, at a step of its run. Returns `None` if the fault needs a request that
+    /// the schedule lacks, or that the task forbids.
+    pub(super) fn with(&self, aim: Aim, history: &History, step: usize, rng: &mut Rng) -> Option<Plan> {
         let (at, member) = (history.time(step), history.member(step));
         let mut plan = Plan { depth: self.depth + 1, since: at, ..self.clone() };
-        let crash = |at, member, steps| fault(at, Disruption::Crash { member, steps, after: TICK });
+        if at >= self.phase_end() {
+            // The network had healed before this step, and the run must reach it in the same way.
+            plan.schedule.extend(self.network.until(self.phase_end()));
+            plan.network = Network::WHOLE;
+        }
+        let crash = |member| fault(at + TICK, Disruption::Crash { member, steps: 0, after: TICK });
+        let hold = |Batch { from, first, last }| {
+            let (to, lasts) = (Members::one(member), last.since(first) + TICK);
+            fault(first, Disruption::Hold { from, to, lasts, until: at + TICK })
+        };
         match aim.event {
             Event::Nothing => {}
             // The call may handle a request of the same millisecond, so the crash must be armed before that.
-            Event::CrashIn(_, gap) => plan.schedule.insert(0, crash(at, member, gap.effects)),
-            Event::CrashAfter => plan.schedule.push(crash(at + TICK, member, 0)),
-            Event::PowerFailure => {
-                let members = self.faulty.among(self.space.members);
-                plan.schedule.extend(members.map(|member| crash(at + TICK, member, 0)));
-            }
+            Event::CrashIn(gap) => plan.schedule.insert(0, fault(at, crash_in(history, step, gap))),
+            Event::CrashAfter => plan.schedule.push(crash(member)),
+            Event::PowerFailure => plan.schedule.extend(self.faulty.among(self.space.members).map(crash)),
             Event::Late(old) => {
-                let batch = history.batch(step, old, self.space.limits.max_delay, rng);
-                plan.schedule.extend(batch.map(|Batch { from, first, last }| {
-                    let (to, lasts) = (Members::one(member), last.since(first) + TICK);
-                    fault(first, Disruption::Hold { from, to, lasts, until: at + TICK })
-                }));
+                plan.schedule.push(hold(history.batch(step, old, self.space.limits.max_delay, rng)?));
+            }
+            Event::Backlog(shape) => {
+                plan.schedule.push(hold(history.backlog(step, shape, self.holdable(at), rng)?));
+            }
+            Event::NextRequest => {
+                let (index, _) =
+                    plan.requests().filter(|(_, time)| *time > at).min_by_key(|(_, time)| *time)?;
+                let next = plan.schedule.remove(index);
+                plan.add_request(member, next.request()?)?;
+            }
+            Event::LastRequest => {
+                let (index, _) =
+                    plan.requests().filter(|(_, time)| *time <= at).max_by_key(|(_, time)| *time)?;
+                let last = plan.schedule[index].clone();
+                plan.add_request(member, last.request()?)?;
             }
         }
         plan.relink(aim.links, member, &history.peers(step), rng);
         plan.advance_requests(at + RESTARTED, rng);
-        plan
+        Some(plan)
+    }
+
+    /// The index and the time of each scheduled request.
+    fn requests(&self) -> impl Iterator<Item = (usize, Millis)> {
+        let actions = self.schedule.iter().enumerate();
+        actions.filter(|(_, timed)| timed.request().is_some()).map(|(index, timed)| (index, timed.at))
+    }
+
+    /// Sends a request to a member right after the last fault. Returns `None` if the task forbids that.
+    fn add_request(&mut self, member: Id, request: &AnyRequest) -> Option<()> {
+        self.schedule.push(Timed { at: self.since + TICK, act: Act::Request(member, request.clone()) });
+        sort_by_time(&mut self.schedule);
+        (self.space.permits)(&self.schedule).then_some(())
     }
 
     /// This plan with a member paused for a phase, right after it has begun a decisive round. The replies are
     /// stale when it reads them. Returns `None` if the run has no such round.
     pub(super) fn with_pause(&self, history: &History, rng: &mut Rng) -> Option<Plan> {
-        let step = *rng.pick(&history.decisive_rounds(self.window(), self.faulty))?;
+        let Space { end, limits, .. } = self.space;
+        let period = self.since + TICK..self.phase_end().min(end.since(limits.phase));
+        let step = *rng.pick(&history.decisive_rounds(period, self.faulty))?;
         let mut plan = Plan { depth: self.depth + 1, since: history.time(step), ..self.clone() };
         let pause = Disruption::Pause { member: history.member(step), lasts: self.space.limits.phase };
         plan.schedule.push(fault(plan.since + TICK, pause));
@@ -206,5 +270,18 @@ impl Plan {
         let later = self.schedule.iter_mut().filter(|timed| timed.at > at);
         let requests = later.filter(|timed| matches!(timed.act, Act::Request(..)));
         requests.take(*rng.pick(&BURSTS).unwrap_or(&0)).for_each(|timed| timed.at = at);
+    }
+}
+
+/// The crash that strikes in this gap of this step, if it is armed at the beginning of the step's millisecond.
+fn crash_in(history: &History, step: usize, gap: Gap) -> Disruption {
+    let (member, skip) = (history.member(step), history.earlier_calls_at_once(step));
+    let is_start = matches!(history.kind(step), CallKind::StartWithoutDisk | CallKind::StartWithDisk);
+    // A plain crash is easier to read in a learner's test. But an earlier call could trigger it, and before a
+    // start it would be armed too late, or be cancelled by the crash that causes the start.
+    if skip == 0 && !is_start {
+        Disruption::Crash { member, steps: gap.effects, after: TICK }
+    } else {
+        Disruption::CrashInCall { member, skip, steps: gap.effects, after: TICK }
     }
 }

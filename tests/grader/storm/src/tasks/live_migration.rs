@@ -181,7 +181,7 @@ impl World for LiveMigrationWorld {
     }];
     const SEARCH: Limits = Limits {
         phase: Millis(500),
-        max_delay: Self::STORM,
+        max_delay: Millis(Self::STORM.0 + Self::CALM.0),
         has_majorities: false,
         complete: 50,
         paused: 12,
