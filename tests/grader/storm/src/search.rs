@@ -10,8 +10,9 @@
 //! a run gets as many faults as a heartbeat does. It never reads a message or a disk, and therefore works for
 //! any design.
 //!
-//! Some storms are also repeated [with a pause](Plan::with_pause) between a member's request and the replies.
-//! The search does not go on from those.
+//! Some storms also get variants, from which the search does not go on: one [with a pause](Plan::with_pause)
+//! between a member's request and the replies, and a few [with a crash](Plan::with_exposed_crashes) between a
+//! message or a report and a save.
 
 mod aim;
 mod call_kind;
@@ -100,10 +101,10 @@ pub(crate) struct Search {
     rng: Rng,
     /// The seed of the next storm.
     seed: u64,
-    /// The number of storms so far, without the repetitions with a pause.
+    /// The number of storms so far, without the variants.
     searched: u64,
-    /// The repetition of the last storm with a pause, if one is due.
-    paused: Option<Storm>,
+    /// The variants of the last storm that have yet to run, each with whether it runs to its end.
+    variants: Vec<(Plan, bool)>,
     /// The current small storm, and the last storm that was derived from it.
     root: Option<Rc<Node>>,
     last: Option<Rc<Node>>,
@@ -135,7 +136,7 @@ impl Search {
             rng: Rng::new(seed),
             seed,
             searched: 0,
-            paused: None,
+            variants: Vec::new(),
             root: None,
             last: None,
             pending: None,
@@ -146,7 +147,10 @@ impl Search {
 
     /// The next storm to run.
     pub(crate) fn next(&mut self) -> Storm {
-        let storm = self.paused.take().unwrap_or_else(|| self.advance());
+        let storm = match self.variants.pop() {
+            Some((plan, is_complete)) => plan.storm(self.seed, is_complete),
+            None => self.advance(),
+        };
         self.seed += 1;
         storm
     }
@@ -172,12 +176,17 @@ impl Search {
         let Some(plan) = self.pending.take() else { return };
         let depth = plan.depth;
         let sites = if depth < DEPTH { sites(&plan, &history) } else { Vec::new() };
-        // Pauses have their own random numbers, so that they do not change which other faults are tried.
+        // Variants have their own random numbers, so that they do not change which other faults are tried.
         let mut rng = Rng::new(self.seed);
-        if depth == 0 || depth < DEPTH && rng.chance(self.space.limits.paused) {
-            let is_complete = rng.chance(self.space.limits.complete);
-            self.paused = plan.with_pause(&history, &mut rng).map(|plan| plan.storm(self.seed, is_complete));
+        let mut variants = Vec::new();
+        if depth == 0 {
+            variants = plan.with_exposed_crashes(&history, &mut rng);
         }
+        if depth == 0 || depth < DEPTH && rng.chance(self.space.limits.paused) {
+            variants.extend(plan.with_pause(&history, &mut rng));
+        }
+        let complete = self.space.limits.complete;
+        self.variants = variants.into_iter().map(|variant| (variant, rng.chance(complete))).collect();
         let node = (!sites.is_empty()).then(|| Rc::new(Node { plan, history, sites }));
         if depth == 0 { self.root = node } else { self.last = node }
     }
@@ -189,10 +198,10 @@ impl Search {
             let best = (0..candidates.len()).min_by_key(|index| candidates[*index].rank)?;
             let Candidate { site, step, aim, counter, cost, .. } = candidates.swap_remove(best);
             self.tried[counter] += cost;
-            if aim.is_urgent() {
-                self.tried_urgent.insert((site, aim.id()));
-            }
             if let Some(plan) = parent.plan.with(aim, &parent.history, step, &mut self.rng) {
+                if aim.is_urgent() {
+                    self.tried_urgent.insert((site, aim.id()));
+                }
                 return Some(plan);
             }
         }

@@ -30,6 +30,8 @@ pub(super) enum Event {
     Backlog(u64),
     /// It receives the next scheduled request at once, whichever member that was meant for.
     NextRequest,
+    /// The same, and then it crashes, so that it must recover what both calls have changed.
+    NextRequestAndCrash,
     /// It receives the last scheduled request, whichever member has had that already.
     LastRequest,
 }
@@ -97,9 +99,13 @@ impl Aim {
                 add(Event::Late(old), &[Unchanged, Healed, Muted]);
             }
         }
-        if history.changes_state(step) || matches!(history.kind(step), CallKind::Request(_)) {
+        let is_request = matches!(history.kind(step), CallKind::Request(_));
+        if history.changes_state(step) || is_request {
             add(Event::NextRequest, &[Unchanged, Muted]);
             add(Event::LastRequest, &[Unchanged]);
+        }
+        if plan.faulty.has(member) && is_request {
+            add(Event::NextRequestAndCrash, &[Unchanged, Muted]);
         }
         aims
     }
@@ -113,7 +119,8 @@ impl Aim {
             Event::Late(Old::Replies) => 3,
             Event::NextRequest => 4,
             Event::LastRequest => 5,
-            Event::CrashIn(gap) => 6 + gap.id,
+            Event::NextRequestAndCrash => 6,
+            Event::CrashIn(gap) => 7 + gap.id,
             Event::Late(Old::SentBy(shape)) => mix(&[shape]),
             Event::Backlog(shape) => mix(&[shape, 1]),
         };
@@ -123,7 +130,10 @@ impl Aim {
     /// Whether the fault is tried once at each site before any other, whatever its cost. A task with
     /// expensive runs has time for only a few of the other faults.
     pub(super) fn is_urgent(self) -> bool {
-        matches!((self.event, self.links), (Event::CrashIn(_), Links::Unchanged))
+        matches!(
+            (self.event, self.links),
+            (Event::CrashIn(_), Links::Unchanged) | (Event::NextRequestAndCrash, _)
+        )
     }
 
     /// How much one try counts. A fault with half the cost is tried twice as often, and the cheap ones are

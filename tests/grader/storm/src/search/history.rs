@@ -58,7 +58,7 @@ enum Action {
 /// calls that sent their messages.
 pub(super) struct Site {
     pub(super) id: u64,
-    steps: Vec<usize>,
+    pub(super) steps: Vec<usize>,
     /// The members that have been called here, also before these steps.
     members: Members,
     /// The first step in which a member begins a round that it has begun before.

@@ -19,6 +19,8 @@ const TICK: Millis = Millis(1);
 const RESTARTED: Millis = Millis(3);
 /// After the last phase, the time in which the members handle what has waited for them.
 const AFTERMATH: Millis = Millis(50);
+/// The most variants that [`Plan::with_exposed_crashes`] returns.
+const EXPOSED_CRASHES: usize = 4;
 /// The numbers of requests that may follow a fault at once.
 const BURSTS: [usize; 4] = [0, 1, 3, 7];
 
@@ -167,7 +169,7 @@ impl Plan {
             plan.schedule.extend(self.network.until(self.phase_end()));
             plan.network = Network::WHOLE;
         }
-        let crash = |member| fault(at + TICK, Disruption::Crash { member, steps: 0, after: TICK });
+        let crash = |at, member| fault(at + TICK, Disruption::Crash { member, steps: 0, after: TICK });
         let hold = |Batch { from, first, last }| {
             let (to, lasts) = (Members::one(member), last.since(first) + TICK);
             fault(first, Disruption::Hold { from, to, lasts, until: at + TICK })
@@ -176,19 +178,24 @@ impl Plan {
             Event::Nothing => {}
             // The call may handle a request of the same millisecond, so the crash must be armed before that.
             Event::CrashIn(gap) => plan.schedule.insert(0, fault(at, crash_in(history, step, gap))),
-            Event::CrashAfter => plan.schedule.push(crash(member)),
-            Event::PowerFailure => plan.schedule.extend(self.faulty.among(self.space.members).map(crash)),
+            Event::CrashAfter => plan.schedule.push(crash(at, member)),
+            Event::PowerFailure => {
+                plan.schedule.extend(self.faulty.among(self.space.members).map(|member| crash(at, member)))
+            }
             Event::Late(old) => {
                 plan.schedule.push(hold(history.batch(step, old, self.space.limits.max_delay, rng)?));
             }
             Event::Backlog(shape) => {
                 plan.schedule.push(hold(history.backlog(step, shape, self.holdable(at), rng)?));
             }
-            Event::NextRequest => {
+            Event::NextRequest | Event::NextRequestAndCrash => {
                 let (index, _) =
                     plan.requests().filter(|(_, time)| *time > at).min_by_key(|(_, time)| *time)?;
                 let next = plan.schedule.remove(index);
                 plan.add_request(member, next.request()?)?;
+                if matches!(aim.event, Event::NextRequestAndCrash) {
+                    plan.schedule.push(crash(at + TICK, member));
+                }
             }
             Event::LastRequest => {
                 let (index, _) =
@@ -198,7 +205,8 @@ impl Plan {
             }
         }
         plan.relink(aim.links, member, &history.peers(step), rng);
-        plan.advance_requests(at + RESTARTED, rng);
+        let delay = if matches!(aim.event, Event::NextRequestAndCrash) { TICK } else { Millis::ZERO };
+        plan.advance_requests(at + delay + RESTARTED, rng);
         Some(plan)
     }
 
@@ -213,6 +221,22 @@ impl Plan {
         self.schedule.push(Timed { at: self.since + TICK, act: Act::Request(member, request.clone()) });
         sort_by_time(&mut self.schedule);
         (self.space.permits)(&self.schedule).then_some(())
+    }
+
+    /// This plan with a crash before a late save, for each of a few calls that have one. The rarest sites come
+    /// first. A send before its save may do harm in only one of a site's calls, and the search picks at random.
+    pub(super) fn with_exposed_crashes(&self, history: &History, rng: &mut Rng) -> Vec<Plan> {
+        let mut sites = history.sites(Millis::ZERO..self.window(Stage::Later).end);
+        sites.sort_by_key(|site| site.steps.len());
+        let steps = sites.iter().flat_map(|site| &site.steps).copied();
+        steps
+            .filter(|step| self.faulty.has(history.member(*step)))
+            .filter_map(|step| {
+                let gap = history.gaps(step).into_iter().rfind(|gap| gap.is_exposed)?;
+                self.with(Aim { event: Event::CrashIn(gap), links: Links::Unchanged }, history, step, rng)
+            })
+            .take(EXPOSED_CRASHES)
+            .collect()
     }
 
     /// This plan with a member paused for a phase, right after it has begun a decisive round. The replies are
