@@ -216,7 +216,7 @@ impl Search {
             let first = mix(&[site.id, position as u64, u64::from(*stage == Stage::AfterStorm)]);
             for aim in Aim::all(plan, history, step, *stage) {
                 let counter = first.wrapping_add(aim.id()) as usize % COUNTERS;
-                let cost = aim.cost(position, history, step);
+                let cost = aim.cost(position, *stage, history, step);
                 let is_urgent = aim.is_urgent() && !self.tried_urgent.contains(&(site.id, aim.id()));
                 // A random fraction of the cost breaks ties, and lets cheap faults go first.
                 let rank = (!is_urgent).then(|| self.tried[counter] + self.rng.below(cost));

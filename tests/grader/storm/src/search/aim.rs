@@ -46,6 +46,9 @@ pub(super) enum Links {
     Muted,
     /// The replies to this call are lost.
     RepliesLost,
+    /// The same, and the others lose their links to each other. So no other member can reach a majority, and
+    /// this one repeats its round.
+    SoleCandidate,
     /// It loses the link to one of the call's peers, and with it this call's message.
     OneCut,
     /// It is cut off from all others.
@@ -62,7 +65,10 @@ pub(super) enum Links {
 impl Aim {
     /// The faults that the task allows at this step.
     pub(super) fn all(plan: &Plan, history: &History, step: usize, stage: Stage) -> Vec<Aim> {
-        use Links::{Alone, Healed, InPair, Muted, OneCut, OtherSide, OtherSideOnly, RepliesLost, Unchanged};
+        use Links::{
+            Alone, Healed, InPair, Muted, OneCut, OtherSide, OtherSideOnly, RepliesLost, SoleCandidate,
+            Unchanged,
+        };
         let member = history.member(step);
         let mut aims = Vec::with_capacity(64);
         let mut add = |event: Event, links: &[Links]| {
@@ -93,7 +99,7 @@ impl Aim {
         if history.has_effects(step) {
             add(
                 Event::Nothing,
-                &[Healed, Muted, RepliesLost, OneCut, Alone, InPair, OtherSide, OtherSideOnly],
+                &[Healed, Muted, RepliesLost, SoleCandidate, OneCut, Alone, InPair, OtherSide, OtherSideOnly],
             );
             for old in history.old_messages(step, plan.space.limits.max_delay) {
                 add(Event::Late(old), &[Unchanged, Healed, Muted]);
@@ -138,8 +144,8 @@ impl Aim {
 
     /// How much one try counts. A fault with half the cost is tried twice as often, and the cheap ones are
     /// those that most often reveal a mistake.
-    pub(super) fn cost(self, position: Position, history: &History, step: usize) -> u64 {
-        use Links::{Alone, Muted, OtherSide, OtherSideOnly, RepliesLost};
+    pub(super) fn cost(self, position: Position, stage: Stage, history: &History, step: usize) -> u64 {
+        use Links::{Alone, Muted, OtherSide, OtherSideOnly, RepliesLost, SoleCandidate};
         let is_partitioned = position != Position::Connected;
         match (self.event, self.links) {
             (Event::CrashIn(Gap { is_exposed: true, .. }), OtherSide) if is_partitioned => 20,
@@ -147,9 +153,11 @@ impl Aim {
             (Event::Late(Old::Replies), Muted) => 40,
             (Event::Late(Old::Replies), _) => 100,
             (Event::CrashAfter, OtherSide) if is_partitioned => 200,
-            (Event::Nothing, RepliesLost) => 200,
+            (Event::Nothing, RepliesLost | SoleCandidate) => 200,
             (Event::Nothing, Alone | OtherSide | OtherSideOnly) => 400,
             (Event::CrashAfter, Links::Unchanged) => 400,
+            // After the storm, this is the only possible fault.
+            (Event::Backlog(_), _) if history.saves(step) && stage == Stage::AfterStorm => 200,
             (Event::Backlog(_), _) if history.saves(step) => 800,
             (Event::NextRequest, _) if matches!(history.kind(step), CallKind::Request(_)) => 800,
             (Event::Late(_) | Event::Backlog(_) | Event::NextRequest | Event::LastRequest, _) => 3200,

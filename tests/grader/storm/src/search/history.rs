@@ -76,10 +76,11 @@ pub(super) struct Gap {
     pub(super) is_exposed: bool,
 }
 
-/// The messages that one member was sent by some others, from the time `first` to `last`.
+/// The messages that some members have sent to others, from the time `first` to `last`.
 #[derive(Clone, Copy)]
 pub(super) struct Batch {
     pub(super) from: Members,
+    pub(super) to: Members,
     pub(super) first: Millis,
     pub(super) last: Millis,
 }
@@ -319,7 +320,8 @@ impl History {
         let senders = self.senders(step, max_delay).filter(|sender| self.is_kind(*sender, old, step));
         let senders: Vec<usize> = senders.collect();
         let at = self.time(*rng.pick(&senders)?);
-        let mut batch = Batch { from: Members::NONE, first: at, last: at };
+        let to = Members::one(self.member(step));
+        let mut batch = Batch { from: Members::NONE, to, first: at, last: at };
         for sender in senders {
             let sent = self.time(sender);
             if sent.since(at).max(at.since(sent)) < ROUND {
@@ -364,11 +366,14 @@ impl History {
         let starts: Vec<usize> =
             (0..inbox.len()).filter(|index| self.calls[inbox[*index]].shape == shape).collect();
         let start = *if rng.chance(50) { starts.first() } else { rng.pick(&starts) }?;
-        // A later message can repair what an earlier one has broken, so some backlogs have only one.
-        let length = if rng.chance(30) { 1 } else { BACKLOG };
+        // A later message can repair what an earlier one has broken, so some backlogs have only one. If that
+        // was a broadcast, all receivers get it again, because a stale request may need a majority to do harm.
+        let (length, to) =
+            if rng.chance(30) { (1, Members::ALL) } else { (BACKLOG, Members::one(self.member(step))) };
         let senders = &inbox[start..inbox.len().min(start + length)];
         Some(Batch {
             from: senders.iter().map(|sender| self.member(*sender)).collect(),
+            to,
             first: self.time(*senders.first()?),
             last: self.time(*senders.last()?),
         })

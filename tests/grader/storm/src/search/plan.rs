@@ -152,6 +152,7 @@ impl Plan {
             _ if !self.faulty.has(member) => false,
             Links::Muted | Links::OneCut => !history.peers(step).is_empty(),
             Links::RepliesLost => history.begins_round(step),
+            Links::SoleCandidate => self.space.limits.has_majorities && history.begins_round(step),
             Links::Alone => self.network.side != Members::one(member),
             // In a group of three, the pair would be a majority.
             Links::InPair => self.space.members > 3,
@@ -170,9 +171,8 @@ impl Plan {
             plan.network = Network::WHOLE;
         }
         let crash = |at, member| fault(at + TICK, Disruption::Crash { member, steps: 0, after: TICK });
-        let hold = |Batch { from, first, last }| {
-            let (to, lasts) = (Members::one(member), last.since(first) + TICK);
-            fault(first, Disruption::Hold { from, to, lasts, until: at + TICK })
+        let hold = |Batch { from, to, first, last }| {
+            fault(first, Disruption::Hold { from, to, lasts: last.since(first) + TICK, until: at + TICK })
         };
         match aim.event {
             Event::Nothing => {}
@@ -260,6 +260,11 @@ impl Plan {
             Links::RepliesLost => {
                 let replies = cut(Members::ALL, one, false).lasting(ROUND);
                 return self.schedule.push(fault(self.since + TICK, replies));
+            }
+            Links::SoleCandidate => {
+                self.relink(Links::Healed, member, peers, rng);
+                self.relink(Links::RepliesLost, member, peers, rng);
+                return self.network.faults.push((self.since + TICK, cut(one.others(), one.others(), true)));
             }
             Links::OneCut => {
                 let link = rng.pick(peers).map(|peer| (self.since, cut(one, Members::one(*peer), true)));

@@ -103,7 +103,7 @@ impl World for CatchUpWorld {
         has_majorities: true,
         complete: 50,
         paused: 12,
-        effort: 110,
+        effort: 130,
     };
     const REQUEST_TYPES: (&str, &[&str]) = ("catch_up", &["Request", "Write"]);
 

@@ -185,7 +185,7 @@ impl World for LiveMigrationWorld {
         has_majorities: false,
         complete: 50,
         paused: 12,
-        effort: 88,
+        effort: 105,
     };
     const REQUEST_TYPES: (&str, &[&str]) = ("live_migration", &["Request"]);
 

@@ -194,7 +194,7 @@ impl World for LosslessFailoverWorld {
         has_majorities: true,
         complete: 3,
         paused: 12,
-        effort: 72,
+        effort: 86,
     };
     const REQUEST_TYPES: (&str, &[&str]) = ("lossless_failover", &["Incr"]);
 

@@ -108,7 +108,7 @@ impl World for OneLeaderWorld {
         has_majorities: true,
         complete: 2,
         paused: 12,
-        effort: 77,
+        effort: 92,
     };
 
     fn schedule(rng: &mut Rng) -> Vec<Timed<Nothing>> {
