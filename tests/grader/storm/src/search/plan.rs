@@ -38,6 +38,8 @@ pub(super) struct Plan {
     schedule: Vec<Timed<AnyRequest>>,
     /// When the last aimed fault began.
     since: Millis,
+    /// Whether a crash has prevented a save that follows a message or a report.
+    has_lost_save: bool,
 }
 
 /// The current partitions and pauses, which last until another fault replaces them.
@@ -85,7 +87,16 @@ impl Plan {
         let Small { schedule, faulty } = (space.small)(rng);
         let is_calm = schedule.iter().all(|timed| matches!(timed.act, Act::Request(..)));
         let (run_seed, network) = (rng.between(AIMED.start, AIMED.end - 1), Network::WHOLE);
-        let mut plan = Plan { space, faulty, depth: 0, network, run_seed, schedule, since: Millis::ZERO };
+        let mut plan = Plan {
+            space,
+            faulty,
+            depth: 0,
+            network,
+            run_seed,
+            schedule,
+            since: Millis::ZERO,
+            has_lost_save: false,
+        };
         if space.limits.has_majorities && is_calm && rng.chance(60) {
             let member = rng.below(space.members as u64) as Id;
             plan.relink(Links::OtherSideOnly, member, &[], rng);
@@ -135,7 +146,10 @@ impl Plan {
         let mut schedule = self.schedule.clone();
         schedule.extend(self.network.until(end));
         if !is_complete && self.since < self.space.end {
-            schedule.push(Timed { at: end + AFTERMATH, act: Act::Stop });
+            // A member that has forgotten its promise may do harm only when both sides meet again.
+            let aftermath =
+                if self.has_lost_save { Millis(self.space.limits.phase.0 / 2) } else { AFTERMATH };
+            schedule.push(Timed { at: end + aftermath, act: Act::Stop });
         }
         sort_by_time(&mut schedule);
         Storm { seed, run_seed: self.run_seed, schedule }
@@ -177,7 +191,10 @@ impl Plan {
         match aim.event {
             Event::Nothing => {}
             // The call may handle a request of the same millisecond, so the crash must be armed before that.
-            Event::CrashIn(gap) => plan.schedule.insert(0, fault(at, crash_in(history, step, gap))),
+            Event::CrashIn(gap) => {
+                plan.schedule.insert(0, fault(at, crash_in(history, step, gap)));
+                plan.has_lost_save |= gap.is_exposed;
+            }
             Event::CrashAfter => plan.schedule.push(crash(at, member)),
             Event::PowerFailure => {
                 plan.schedule.extend(self.faulty.among(self.space.members).map(|member| crash(at, member)))
