@@ -43,6 +43,8 @@ struct Call {
     actions: Range<usize>,
     /// A hash of the kinds of the call and of its effects.
     shape: u64,
+    /// The ID of the call's [`Site`].
+    site: u64,
 }
 
 /// An effect without its content.
@@ -127,7 +129,7 @@ impl History {
     }
 
     /// Adds the call whose actions begin at the index `first`. Unlike `record`, this is not generic, so it is
-    /// compiled with optimisation.
+    /// compiled only once.
     fn add_call(
         &mut self,
         at: Millis,
@@ -146,7 +148,8 @@ impl History {
             }
         }
         let shape = shape(kind, &self.actions[first..], cause.map(|cause| self.member(cause)));
-        self.calls.push(Call { at, member, kind, cause, actions: first..self.actions.len(), shape });
+        let site = mix(&[shape, cause.map_or(0, |cause| self.calls[cause].shape)]);
+        self.calls.push(Call { at, member, kind, cause, actions: first..self.actions.len(), shape, site });
         step
     }
 
@@ -209,20 +212,17 @@ impl History {
         decisive
     }
 
-    fn site(&self, step: usize) -> u64 {
-        let call = &self.calls[step];
-        mix(&[call.shape, call.cause.map_or(0, |cause| self.calls[cause].shape)])
-    }
-
     /// The sites of the calls in this period. A call without effects counts too: it may have changed only
     /// what is in memory.
     pub(super) fn sites(&self, period: Range<Millis>) -> Vec<Site> {
         let mut sites: Vec<Site> = Vec::new();
-        if period.is_empty() {
+        let end = self.calls.partition_point(|call| call.at < period.end);
+        // Most runs stop early, and so have no call in a late period.
+        if self.calls[..end].last().is_none_or(|call| call.at < period.start) {
             return sites;
         }
-        for (step, call) in self.calls.iter().enumerate().take_while(|(_, call)| call.at < period.end) {
-            let id = self.site(step);
+        for (step, call) in self.calls[..end].iter().enumerate() {
+            let id = call.site;
             let index = sites.iter().position(|site| site.id == id).unwrap_or_else(|| {
                 sites.push(Site { id, steps: Vec::new(), members: Members::NONE, later_round: None });
                 sites.len() - 1
@@ -230,8 +230,8 @@ impl History {
             let site = &mut sites[index];
             if call.at >= period.start {
                 site.steps.push(step);
-                if site.members.has(call.member) && self.begins_round(step) {
-                    site.later_round.get_or_insert(step);
+                if site.later_round.is_none() && site.members.has(call.member) && self.begins_round(step) {
+                    site.later_round = Some(step);
                 }
             }
             site.members = site.members.with(call.member);
@@ -286,10 +286,10 @@ impl History {
 
     /// The steps that sent a message to this step's member at most `max_delay` ago, the latest first.
     fn senders(&self, step: usize, max_delay: Millis) -> impl Iterator<Item = usize> {
-        let Call { at, member, .. } = self.calls[step];
-        let earlier = (step.saturating_sub(LOOK_BACK)..step).rev();
-        let recent = earlier.take_while(move |sender| at.since(self.time(*sender)) < max_delay);
-        recent.filter(move |sender| self.actions(*sender).contains(&Action::Send(member)))
+        let after = self.time(step) + Millis(1);
+        let inbox = self.inbox(step, after.since(max_delay)..after);
+        let senders = inbox.chunk_by(|one, next| one == next).rev().map(|messages| messages[0]);
+        senders.take_while(move |sender| step - sender <= LOOK_BACK)
     }
 
     fn is_kind(&self, sender: usize, old: Old, step: usize) -> bool {
