@@ -367,7 +367,7 @@ impl History {
             (0..inbox.len()).filter(|index| self.calls[inbox[*index]].shape == shape).collect();
         let start = *if rng.chance(50) { starts.first() } else { rng.pick(&starts) }?;
         // A later message can repair what an earlier one has broken, so some backlogs have only one. If that
-        // was a broadcast, all receivers get it again, because a stale request may need a majority to do harm.
+        // was a broadcast, all receivers get it again, since a stale request may need a majority to do harm.
         let (length, to) =
             if rng.chance(30) { (1, Members::ALL) } else { (BACKLOG, Members::one(self.member(step))) };
         let senders = &inbox[start..inbox.len().min(start + length)];

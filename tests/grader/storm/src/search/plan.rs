@@ -240,8 +240,8 @@ impl Plan {
         (self.space.permits)(&self.schedule).then_some(())
     }
 
-    /// This plan with a crash before a late save, for each of a few calls that have one. The rarest sites come
-    /// first. A send before its save may do harm in only one of a site's calls, and the search picks at random.
+    /// This plan with a crash before a late save, for a few calls that have one. The rarest sites come
+    /// first. A send before its save may do harm in only one call of a site, and the search picks at random.
     pub(super) fn with_exposed_crashes(&self, history: &History, rng: &mut Rng) -> Vec<Plan> {
         let mut sites = history.sites(Millis::ZERO..self.window(Stage::Later).end);
         sites.sort_by_key(|site| site.steps.len());
@@ -319,7 +319,7 @@ impl Plan {
     }
 }
 
-/// The crash that strikes in this gap of this step, if it is armed at the beginning of the step's millisecond.
+/// The crash that strikes in this gap of this step, if it is armed at the start of the step's millisecond.
 fn crash_in(history: &History, step: usize, gap: Gap) -> Disruption {
     let (member, skip) = (history.member(step), history.earlier_calls_at_once(step));
     let is_start = matches!(history.kind(step), CallKind::StartWithoutDisk | CallKind::StartWithDisk);
