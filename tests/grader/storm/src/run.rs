@@ -17,7 +17,7 @@ use crate::host::Host;
 use crate::member_call;
 use crate::prints::Print;
 use crate::queue::Queue;
-use crate::search::History;
+use crate::search::{CallKind, History};
 use crate::summary::{BEFORE, Delay, LOADS};
 use crate::world::Intent;
 use crate::{AIMED, Act, Context, Disruption, FIRST_TARGETED, LONG, Line, Lost, Star, Timed, World};
@@ -237,12 +237,7 @@ impl<W: World> Play<'_, W> {
         if let Some(trace) = &mut self.trace {
             self.names.iter().for_each(|name| trace.host(name));
         }
-        for member in 0..W::MEMBERS {
-            self.plan(Millis::ZERO, Event::Start(member));
-        }
-        self.plan(self.context.storm_end, Event::Calm);
-        let calm = if self.context.is_targeted { W::TARGETED_CALM } else { W::CALM };
-        self.plan(self.context.storm_end + calm, Event::End);
+        let mut acts = Vec::with_capacity(schedule.len());
         for (index, timed) in schedule.iter().enumerate() {
             let event = match timed.act.clone() {
                 Act::Request(to, request) => Event::Request(to, request),
@@ -254,7 +249,23 @@ impl<W: World> Play<'_, W> {
                 }
                 Act::Stop => Event::Stop,
             };
-            self.plan(timed.at, event);
+            // Events of one millisecond keep their order, so these faults can affect the members' starts.
+            let can_affect_start =
+                matches!(event, Event::Fault(_, Disruption::CrashInCall { .. } | Disruption::Hold { .. }));
+            if can_affect_start && timed.at == Millis::ZERO {
+                self.plan(timed.at, event);
+            } else {
+                acts.push((timed.at, event));
+            }
+        }
+        for member in 0..W::MEMBERS {
+            self.plan(Millis::ZERO, Event::Start(member));
+        }
+        self.plan(self.context.storm_end, Event::Calm);
+        let calm = if self.context.is_targeted { W::TARGETED_CALM } else { W::CALM };
+        self.plan(self.context.storm_end + calm, Event::End);
+        for (at, event) in acts {
+            self.plan(at, event);
         }
         while let Some((at, event)) = self.queue.pop() {
             self.context.now = at;
@@ -491,6 +502,7 @@ impl<W: World> Play<'_, W> {
             is_traced: self.trace.is_some(),
         };
         let is_request = matches!(call, Call::Request(_));
+        let kind = self.context.is_aimed.then(|| CallKind::of(&call));
         let Some(actor) = &mut host.actor else { return Ok(()) };
         let (mut call, mut effects) = (Some(call), None);
         let mut run = || {
@@ -514,8 +526,8 @@ impl<W: World> Play<'_, W> {
             self.remark(member, &format!("{occasion} it panics"));
             return Err(End::Panicked(member));
         };
-        if self.context.is_aimed {
-            self.step = self.history.record(self.context.now, member, trigger, cause, &effects);
+        if let Some(kind) = kind {
+            self.step = self.history.record(self.context.now, member, kind, cause, &effects);
         }
         let crash = self.crash_in_call(member, effects.len(), is_request);
         let undone = effects.split_off(crash.map_or(usize::MAX, |(steps, _)| steps).min(effects.len()));
@@ -541,9 +553,7 @@ impl<W: World> Play<'_, W> {
             return Some(crash);
         }
 
-        // Crash only while the member's link is idle. Queued messages survive a crash, so repeated restarts
-        // would flood a busy link.
-        if effects == 0 || self.context.lines[member].busy > now {
+        if effects == 0 {
             return None;
         }
         let skip = host.last_active.filter(|(at, _)| *at == now).map_or(0, |(_, earlier)| earlier + 1);
@@ -552,11 +562,13 @@ impl<W: World> Play<'_, W> {
         if let Some((skip, steps, after)) = host.loop_crash.take() {
             self.fault_log.examined(now, member, PendingCrash::InCall, effects);
             match skip {
-                0 => due = Some((if is_request { effects } else { steps }, after)),
+                0 => due = Some((if is_request && steps == 0 { effects } else { steps }, after)),
                 _ => host.loop_crash = Some((skip - 1, steps, after)),
             }
         }
-        if host.loops_until <= now {
+        // A loop crashes a member only while its link is idle. Queued messages survive a crash, so repeated
+        // restarts would flood a busy link.
+        if host.loops_until <= now || self.context.lines[member].busy > now {
             return due.inspect(|_| self.fault_log.struck(now, member, PendingCrash::InCall));
         }
 
