@@ -69,11 +69,15 @@ pub(crate) fn run(repo: &Repo, scope: Scope, mut schedules: Vec<Schedule>, optio
     if !records.is_empty() {
         text += &report::render(&records, &experiments::calls(&promises), &authors, scope);
     }
-    text += &experiments::report::render(repo, &promises, &written, &failing_ids);
+    let in_incidents = Vec::from_iter(records.iter().flat_map(|record| &record.ran).copied());
+    text += &experiments::report::render(repo, &promises, &written, &failing_ids, &in_incidents);
     if passes && failing.is_empty() {
         text += &experiments::report::suggestion(&promises, &written);
     }
     say!("{text}{}", verdict::render(&records, &promises, &failing, &nodes_folder(repo)));
+    if let (true, Scope::Lab(lab)) = (passes, scope) {
+        repo.record_drill(repo.lab(lab)?)?;
+    }
     Ok(passes)
 }
 

@@ -46,14 +46,20 @@ pub(crate) fn run(repo: &Repo, selected: &[Program], options: &Common) -> Result
     let nodes: Vec<Node> = finished.iter().flat_map(nodes_of).collect();
     let server = choose_server(repo, options.server.as_deref(), &nodes)?;
     // Stop at the first failure, because the next scenario would overwrite the logs.
-    let play = |(program, executable): (&Program, _)| play(repo, *program, executable, &server, port);
-    let passes = with_cleanup(repo, || finished.iter().zip(&executables).all(play))?;
+    let play =
+        |(program, executable): &(&Program, &Executable)| play(repo, **program, executable, &server, port);
+    let passed = with_cleanup(repo, || finished.iter().zip(&executables).take_while(play).count())?;
+    if !options.reference {
+        finished[..passed]
+            .iter()
+            .try_for_each(|program| repo.record_program_drill(ExerciseId::of(program.id)))?;
+    }
     if is_interrupted() {
         say!("\n  Interrupted. The nodes are stopped.\n");
         return Ok(false);
     }
     say!("\n  Logs: {}\n", nodes_folder(repo).display());
-    Ok(passes)
+    Ok(passed == finished.len())
 }
 
 /// The programs that pass the lab's tests. Prints why the others are skipped.

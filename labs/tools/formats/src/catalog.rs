@@ -4,6 +4,9 @@
 //! Missing fields default to empty, so that a suite can run before its catalog is complete.
 //! `cargo workbook author check` is strict.
 
+use std::fs;
+use std::path::Path;
+
 use serde::{Deserialize, Serialize};
 
 /// The contents of a catalog file.
@@ -16,6 +19,12 @@ pub struct Catalog {
     pub title: String,
     /// Whether a node can run the lab's answers. Some labs only have schedules and settings as answers.
     pub layer: bool,
+    /// Whether the chapter has riddles.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub riddle: bool,
+    /// Whether the exercises are whole programs, of which the learner chooses any.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub programs: bool,
     /// The exercises, in order.
     pub exercises: Vec<Exercise>,
     /// Whether the main path through the book skips this lab.
@@ -117,6 +126,11 @@ impl Catalog {
     /// Parses the text of a catalog file.
     pub fn parse(text: &str) -> serde_json::Result<Catalog> {
         serde_json::from_str(text)
+    }
+
+    /// Reads a lab's catalog. `root` is the repository root. Returns `None` if the file is missing or invalid.
+    pub fn read(root: &Path, lab: u32) -> Option<Catalog> {
+        Catalog::parse(&fs::read_to_string(root.join(format!("tests/lab-{lab}/catalog.json"))).ok()?).ok()
     }
 
     /// Finds an exercise by its ID.

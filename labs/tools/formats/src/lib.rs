@@ -1,10 +1,9 @@
 //! The formats that the score harness, `cargo workbook` and the book share: a lab's sources with their marked
-//! regions, the JSON of catalogs and scores, the book's address, and the steps after a lab's core. This is
+//! regions, the JSON of catalogs and scores, the book's address, and the order of the main path. This is
 //! the only parser of exercise markers.
 //!
 //! Every lab's test depends on this crate, so the crate only uses dependencies that a lab builds anyway.
 
-pub mod after_core;
 pub mod book_address;
 pub mod cargo_folders;
 pub mod catalog;
@@ -12,9 +11,11 @@ pub mod copy;
 pub mod digest;
 mod error;
 pub mod files;
+pub mod finished_steps;
 pub mod history;
 pub mod imports;
 pub mod lab_files;
+pub mod main_path;
 pub mod modules;
 pub mod region;
 pub mod report;

@@ -49,6 +49,9 @@ pub struct Score {
     pub of: u64,
     /// Whether the exercise passes.
     pub state: State,
+    /// Another exercise that must be written first, because the run has reached its `todo!()`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub blocked_by: Option<String>,
     /// The rule that was broken.
     pub rule: Option<String>,
     /// What happened, if the exercise fails.

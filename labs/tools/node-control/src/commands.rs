@@ -35,6 +35,9 @@ pub enum Command {
     #[command(subcommand)]
     Cluster(cluster::Task),
     /// Start nodes that break one promise of a chapter, and find out which
+    ///
+    /// The riddle follows a chapter's drill. It lists the commands that you need, but no promises unless you
+    /// ask for `--candidates`.
     Riddle(riddle::Options),
     /// Build everything that a class needs: the book, the nodes, the drills and the labs' tests
     ///

@@ -82,9 +82,11 @@ fn restore_starter(
     for (path, text) in &changed {
         files::write(&repo.path(path), text)?;
     }
+    let exercises = repo.exercises_and_task(lab)?;
     Progress::edit(repo, |progress| {
-        for id in &ids {
-            progress.exercise(*id).restart();
+        for exercise in exercises.iter().filter(|exercise| ids.contains(&exercise.id)) {
+            progress.exercise(exercise.id).restart();
+            progress.forget_drill(exercise);
         }
         progress.current_lab = Some(lab.id);
         // Discard the last score, which no longer applies.

@@ -21,20 +21,13 @@ pub(crate) const EXPERIMENT: &str = "evening-experiment";
 pub(crate) fn record_capstone(repo: &Repo) -> Result<()> {
     let progress = Progress::load(repo)?;
     let has_all_answers = EVENING_ROUTE.into_iter().all(|id| progress.passed(id));
-    if has_all_answers { record(repo, CAPSTONE) } else { Ok(()) }
+    if has_all_answers { repo.record_step(CAPSTONE) } else { Ok(()) }
 }
 
 /// Records an `undo`, with which step 7 ends.
 pub(crate) fn record_undo(repo: &Repo, id: ExerciseId) -> Result<()> {
     let ends_step_7 = id == TO_BREAK && has_passed_step(&Progress::load(repo)?, CAPSTONE);
-    if ends_step_7 { record(repo, EXPERIMENT) } else { Ok(()) }
-}
-
-fn record(repo: &Repo, step: &str) -> Result<()> {
-    Progress::edit(repo, |progress| {
-        progress.exercises.entry(step.into()).or_default().state = LastScore::Was(State::Passed);
-    })
-    .map(drop)
+    if ends_step_7 { repo.record_step(EXPERIMENT) } else { Ok(()) }
 }
 
 /// The labs that the route visits.
@@ -93,7 +86,7 @@ mod tests {
         for id in EVENING_ROUTE {
             record_capstone(&repo).unwrap();
             assert!(!has_passed_step(&Progress::load(&repo).unwrap(), CAPSTONE), "without {id}");
-            record(&repo, &id.to_string()).unwrap();
+            repo.record_step(&id.to_string()).unwrap();
         }
         record_capstone(&repo).unwrap();
         assert!(has_passed_step(&Progress::load(&repo).unwrap(), CAPSTONE));

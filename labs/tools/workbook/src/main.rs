@@ -27,7 +27,7 @@ use repository::{LabName, Repo};
 
 use self::answers::Other;
 
-/// The workbook's command-line tool. Without a command, it shows your progress and the next exercise.
+/// The workbook's command-line tool. Without a command, it shows your progress and the next step.
 #[derive(Parser)]
 #[command(name = "cargo workbook", bin_name = "cargo workbook", display_name = "workbook", version)]
 struct Cli {

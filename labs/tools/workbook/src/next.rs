@@ -1,10 +1,15 @@
 //! Which lab the learner is in, and which exercise comes next.
 
 use anyhow::{Context, Result};
+use formats::catalog::Catalog;
+use formats::finished_steps::FinishedSteps;
+use formats::main_path::{self, AfterCore, Status};
+use formats::report::{Report, State};
+use lessons::exercise_id::ExerciseId;
 use lessons::exercises::Exercise;
 use lessons::labs::Lab;
 use lessons::programs::Program;
-use repository::{Progress, Repo};
+use repository::{LastScore, Progress, Repo};
 
 /// The index of the learner's current lab: the most recently scored one, or else the highest that is begun.
 pub(crate) fn current(repo: &Repo, progress: &Progress) -> Option<usize> {
@@ -32,6 +37,39 @@ pub(crate) fn failing(repo: &Repo, lab: Option<u32>) -> Result<Option<Exercise>>
     let selection = repo.selection(lab);
     let failing = repo.exercises_and_task(lab)?.into_iter().filter(|exercise| progress.failed(exercise.id));
     Ok(failing.min_by_key(|exercise| !selection.contains(&exercise.id)))
+}
+
+/// The exercise that the score of this lab leads to, while its core does not pass.
+pub(crate) fn next_in_lab(repo: &Repo, progress: &Progress, lab: &Lab) -> Result<Option<Exercise>> {
+    let (catalog, exercises) = (catalog(repo, lab)?, repo.exercises(lab)?);
+    let find = |id: &str| exercises.iter().find(|exercise| exercise.id == ExerciseId::of(id));
+    let status = |exercise: &Exercise| {
+        let state = match progress.get(exercise.id).map(|entry| entry.state) {
+            Some(LastScore::Was(state)) => state,
+            Some(LastScore::Never) | None => State::NotStarted,
+        };
+        Status { state, is_started: repo.is_written(lab, exercise) }
+    };
+    let Some(next) = main_path::next_exercise(&catalog, |listed| find(&listed.id).map(status)) else {
+        return Ok(None);
+    };
+
+    let scores = Report::read(&repo.last_score(lab)).unwrap_or_default().exercises;
+    let blocker =
+        scores.iter().find(|score| score.id == next.id).and_then(|score| score.blocked_by.as_deref());
+    // The learner may have written the blocking exercise since, and scored it alone.
+    let blocker = blocker.and_then(find).filter(|blocker| !progress.passed(blocker.id));
+    Ok(blocker.or_else(|| find(&next.id)).cloned())
+}
+
+/// The steps that the score of this lab names once its core passes. Call this after the progress was saved.
+pub(crate) fn after_core(repo: &Repo, lab: &Lab) -> Result<AfterCore> {
+    Ok(AfterCore::find(&repo.root, &catalog(repo, lab)?, &FinishedSteps::read(&repo.root)))
+}
+
+fn catalog(repo: &Repo, lab: &Lab) -> Result<Catalog> {
+    Catalog::read(&repo.root, lab.id)
+        .with_context(|| format!("cannot read {}", lab.suite().join("catalog.json").display()))
 }
 
 /// The current lab until its core and design are done, then the next.
@@ -87,10 +125,6 @@ pub(crate) fn next_from(
 
 #[cfg(test)]
 mod tests {
-    use formats::report::State;
-    use lessons::exercise_id::ExerciseId;
-    use repository::LastScore;
-
     use super::*;
 
     /// The next exercise for a learner in lab `here`, who has passed the core of these labs.

@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 use colored::Colorize;
-use formats::after_core::{AfterCore, Chapter, DesignTask, Drill, Line};
+use formats::main_path::{AfterCore, Line};
 use formats::report::{Cost, Report, Star};
 use lessons::exercise_id::{self, ExerciseId};
 use lessons::exercises::Exercise;
@@ -14,7 +14,7 @@ use terminal::say;
 use crate::checkpoint;
 use crate::evening::Evening;
 use crate::evening_route::{CAPSTONE, EXPERIMENT, TO_BREAK, has_passed_step, ids_in};
-use crate::next::{current_with, next_from};
+use crate::next::{self, current_with, next_from, next_in_lab};
 
 pub(crate) fn overview(repo: &Repo) -> Result<()> {
     // Save the results of any `cargo test` runs since the last command.
@@ -40,13 +40,18 @@ pub(crate) fn overview(repo: &Repo) -> Result<()> {
     if is_finished && !exercises.iter().any(|exercise| exercise.core && stale.contains(&exercise.id)) {
         finished(here);
     }
-    let design = repo.design_task(here)?.filter(|task| is_finished && !progress.done(task.id));
-    let next = next_from(repo, &progress, current)?;
+    let steps = is_finished.then(|| next::after_core(repo, here)).transpose()?;
+    let design = steps.as_ref().and_then(|steps| steps.design.as_ref()).map(|task| ExerciseId::of(&task.id));
+    let in_lab = if current.is_some() && !is_finished { next_in_lab(repo, &progress, here)? } else { None };
+    let next = match in_lab {
+        Some(exercise) => Some((here.clone(), exercise)),
+        None => next_from(repo, &progress, current)?,
+    };
     let watched = match evening.as_ref().filter(|_| follows_evening) {
         Some(Evening { next: Some((_, exercise)), .. }) => exercise.id.to_string(),
         Some(Evening { main_path, .. }) => main_path.as_ref().map_or(1, |(lab, _)| lab.id).to_string(),
-        None => match &design {
-            Some(task) => task.id.to_string(),
+        None => match design {
+            Some(task) => task.to_string(),
             None => next.as_ref().map_or(1, |(lab, _)| lab.id).to_string(),
         },
     };
@@ -54,21 +59,28 @@ pub(crate) fn overview(repo: &Repo) -> Result<()> {
     // At the start of chapter 5, both ways lead to the same exercise.
     let id = |step: &Option<(Lab, Exercise)>| step.as_ref().map(|(_, exercise)| exercise.id);
     let evening = evening.filter(|evening| id(&evening.next) != id(&evening.main_path));
-    let first = design.as_ref().or(next.as_ref().map(|(_, exercise)| exercise));
-    let needs_score = first.is_some_and(|exercise| unscored.contains(&exercise.id));
-    match (evening, next) {
-        (Some(evening), _) => next_in_evening(repo, &evening, &unscored)?,
+    let needs_score = match &steps {
+        // A learner who has begun to write the next lab is not sent back to the steps of this one.
+        Some(AfterCore { chapter, .. }) => unscored
+            .iter()
+            .any(|id| design == Some(*id) || chapter.as_ref().is_some_and(|chapter| chapter.lab == id.lab)),
+        None => next.as_ref().is_some_and(|(_, exercise)| unscored.contains(&exercise.id)),
+    };
+    match (evening, &steps, &next) {
+        (Some(evening), ..) => next_in_evening(repo, &evening, &unscored)?,
         _ if needs_score => score_first(),
-        (None, Some(next)) if is_finished && !here.has_programs() => {
-            after_core(repo, here, &exercises, design, &next);
-        }
-        (None, Some((lab, exercise))) => {
-            let optional = if lab.has_programs() { " (optional)" } else { "" };
+        (None, Some(steps), next) => after_core(repo, steps, next.as_ref()),
+        (None, None, Some((lab, exercise))) => {
+            let optional = if lab.has_programs() || !exercise.core { " (optional)" } else { "" };
             say!("  {}  {} {}{optional}", "Next".bold(), exercise.id, exercise.title);
-            instructions(repo, &lab, &exercise, "");
+            instructions(repo, lab, exercise, "");
         }
-        (None, None) if stale.is_empty() => say!("  All exercises pass.\n"),
-        (None, None) => say!("  All exercises passed when they were last scored.\n"),
+        (None, None, None) => {}
+    }
+    match next {
+        None if stale.is_empty() => say!("  All exercises pass.\n"),
+        None => say!("  All exercises passed when they were last scored.\n"),
+        Some(_) => {}
     }
     say!("  Commands");
     for (label, command, what) in [
@@ -138,42 +150,13 @@ fn passes(lab: &Lab, exercises: &[Exercise], progress: &Progress) -> bool {
 /// Says that the lab passes.
 fn finished(lab: &Lab) {
     let what = if lab.has_programs() { "a program" } else { "the core" };
-    say!("  {}  with {what} of lab {}", "Done".green().bold(), lab.id);
-    // A program can be written long before the end of the main path, so no chapter follows it.
-    if lab.has_programs() {
-        say!("        run      cargo workbook drill {}    your programs among real servers", lab.id);
-    }
-    println!();
+    say!("  {}  with {what} of lab {}\n", "Done".green().bold(), lab.id);
 }
 
-/// Names the steps after the core of lab `here`. They lead to the chapter of the `next` exercise. If that
-/// exercise is optional, the main path is complete, so they lead to Graduation.
-fn after_core(
-    repo: &Repo,
-    here: &Lab,
-    exercises: &[Exercise],
-    design: Option<Exercise>,
-    (lab, next): &(Lab, Exercise),
-) {
-    let is_optional = lab.detour || !next.core;
-    let offers_next = is_optional && design.is_none();
-    let steps = AfterCore {
-        lab: here.id,
-        design: design.map(|task| DesignTask {
-            id: task.id.to_string(),
-            file: repository::here().show(repo.file_of(here, &task)),
-            title: task.title,
-            section: task.chapter,
-        }),
-        drill: here.layer.then_some(Drill::Answers),
-        has_bugs: exercises.iter().any(|exercise| exercise.bug.is_some()),
-        chapter: (!is_optional).then(|| Chapter {
-            lab: lab.id,
-            title: lab.title.clone(),
-            section: next.chapter.clone(),
-        }),
-    };
-    for Line { label, text, .. } in steps.lines(&repo.book()) {
+/// Names the steps after a lab's core. At the end of the main path, it also offers the `next` exercise, which
+/// is an optional or a skipped one.
+fn after_core(repo: &Repo, steps: &AfterCore, next: Option<&(Lab, Exercise)>) {
+    for Line { label, text, .. } in steps.lines(&repo.book(), |path| repository::here().show(path)) {
         match label {
             "Next" | "Then" => say!("  {}  {text}", label.bold()),
             _ => say!("        {:<8} {text}", label.to_lowercase()),
@@ -181,8 +164,9 @@ fn after_core(
     }
     println!();
 
-    if offers_next {
-        say!("  {}    {} {} (optional)", "Or".bold(), next.id, next.title);
+    if let Some((lab, next)) = next.filter(|_| steps.chapter.is_none() && steps.design.is_none()) {
+        let kind = if next.core && !lab.detour { "skipped" } else { "optional" };
+        say!("  {}    {} {} ({kind})", "Or".bold(), next.id, next.title);
         instructions(repo, lab, next, &format!(" -- {}", next.id));
     }
 }

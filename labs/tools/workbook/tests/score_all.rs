@@ -37,7 +37,7 @@ use tempfile::TempDir;
 /// A copy with the real exercises, empty labs, and its own progress.
 fn untouched_copy() -> TempDir {
     let (copy, root) = (tempfile::tempdir().unwrap(), Path::new(env!("CARGO_MANIFEST_DIR")).join("../../.."));
-    for name in ["Cargo.toml", "solutions"] {
+    for name in ["Cargo.toml", "solutions", "tests"] {
         symlink(root.join(name), copy.path().join(name)).unwrap();
     }
     for lab in fs::read_dir(root.join("labs")).unwrap() {
@@ -85,7 +85,6 @@ fn paths_work_from_a_scratch_folder() {
     let copy = untouched_copy();
     let scratch = copy.path().canonicalize().unwrap().join("target/scratch-1");
     fs::create_dir_all(&scratch).unwrap();
-    symlink(Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../tests"), copy.path().join("tests")).unwrap();
     let run = |line: &str| {
         let mut command = plain_command(env!("CARGO_BIN_EXE_workbook"));
         command.args(line.split_whitespace()).current_dir(&scratch).env("CARGO", "sh");

@@ -15,7 +15,7 @@ use crate::{settings, snapshot};
 /// Writes the result to `SCORE_JSON`, or else to `target/score/lab-N.json`, where `cargo workbook` finds it.
 /// `digests` identifies the code that was scored. If that is unknown, the result is not saved for later.
 pub(crate) fn write(screen: &Screen<'_>, digests: Option<&BTreeMap<String, u64>>) -> Result<(), Error> {
-    let report = Report::new(screen.lab, screen.rows.iter().map(score).collect(), screen.task.map(design));
+    let report = of(screen);
     if let Some(path) = env::var_os(settings::JSON) {
         let path = PathBuf::from(path);
         return fs::write(&path, format!("{:#}\n", report.to_json()))
@@ -46,6 +46,11 @@ pub(crate) fn write(screen: &Screen<'_>, digests: Option<&BTreeMap<String, u64>>
     Ok(())
 }
 
+/// The result of this run.
+pub(crate) fn of(screen: &Screen<'_>) -> Report {
+    Report::new(screen.lab, screen.rows.iter().map(score).collect(), screen.task.map(design))
+}
+
 fn score(Row { exercise, outcome, .. }: &Row) -> Score {
     let mut score = Score {
         id: exercise.id.clone(),
@@ -55,6 +60,9 @@ fn score(Row { exercise, outcome, .. }: &Row) -> Score {
         state: outcome.state(),
         ..Score::default()
     };
+    if let Outcome::NotStarted { reached, .. } = outcome {
+        score.blocked_by = (*reached != exercise.id).then(|| reached.clone());
+    }
     if let Outcome::Failed(verdict) = outcome {
         score.rule = [&verdict.rule, &exercise.rule].into_iter().find(|rule| !rule.is_empty()).cloned();
         score.happened = Some(verdict.happened.clone());

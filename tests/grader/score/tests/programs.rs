@@ -6,7 +6,7 @@ use std::{env, fs};
 use libtest_mimic::{Arguments, Trial};
 use score::{Check, EdgeCase, Failure, Lab, Program, Stage};
 
-const CATALOG: &str = r#"{"exercises": [
+const CATALOG: &str = r#"{"lab": 9, "programs": true, "exercises": [
     {"id": "9.1", "title": "A", "core": true, "file": "a.rs", "chapter": "ch.html#a",
      "mistakes": [{"name": "n", "why": "it is silent", "fingerprint": "stage the vote | No vote."}]},
     {"id": "9.2", "title": "A", "core": true, "file": "b.rs", "test_file": "peers/b.rs"}]}"#;

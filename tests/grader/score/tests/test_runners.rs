@@ -25,7 +25,7 @@ fn lab(has_programs: bool) -> Lab {
         let (core, file) = (has_programs || id != "9.2", format!("lab/src/{id}.rs"));
         json!({"id": id, "title": "A", "points": 10, "core": core, "file": file})
     });
-    let catalog = json!({"exercises": exercises, "recommended": "9.5", "task": {"id": "9.9"}});
+    let catalog = json!({"lab": 9, "programs": has_programs, "exercises": exercises, "recommended": "9.5", "task": {"id": "9.9"}});
     let catalog = catalog.to_string().leak();
     let check = |id| match has_programs {
         true => Check::program(id, Program { starter: Some(String::new()), stages: Ok(Vec::new()) }),

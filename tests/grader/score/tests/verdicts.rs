@@ -378,7 +378,7 @@ fn repository(answer: &str) -> Result<tempfile::TempDir, Failed> {
         ("tests/lab-9/catalog.json", CATALOG),
         (
             "tests/lab-10/catalog.json",
-            r#"{"title": "Another lab", "exercises": [{"chapter": "ch10.html#first"}]}"#,
+            r#"{"lab": 10, "title": "Another lab", "exercises": [{"chapter": "ch10.html#first", "core": true}]}"#,
         ),
     ] {
         let path = root.path().join(file);

@@ -83,12 +83,14 @@ fn spoiler<'a>(experiment: &Experiment, all: &'a [TestedPromise]) -> Option<&'a 
 }
 
 /// A line for each promise that was tried, and the story of each broken one. Failures come last, so that they
-/// stay on the screen, and the very last has a timeline. `failing` has the exercises that fail their tests.
+/// stay on the screen, and the very last has a timeline. `failing` has the exercises that fail their tests,
+/// and `in_incidents` those that ran in the incidents.
 pub(crate) fn render(
     repo: &Repo,
     promises: &[TestedPromise],
     written: &[&Exercise],
     failing: &[ExerciseId],
+    in_incidents: &[ExerciseId],
 ) -> String {
     let featured = featured(promises, failing);
     let is_direct = |index: usize| {
@@ -111,6 +113,15 @@ pub(crate) fn render(
             }
             PromiseVerdict::Untested(Untested::Unwritten) => unwritten += 1,
             PromiseVerdict::Skipped => skipped += 1,
+            // The report has just credited this exercise, so "not tested" alone would seem to contradict it.
+            PromiseVerdict::Untested(Untested::Impossible(why))
+                if in_incidents.contains(&promise.exercise) =>
+            {
+                text += &item(
+                    "-",
+                    &format!("{name}: your code ran, but the promise has no experiment, because {why}."),
+                );
+            }
             PromiseVerdict::Untested(Untested::Impossible(why)) => {
                 text += &item("-", &format!("{name}: not tested here, because {why}."));
             }

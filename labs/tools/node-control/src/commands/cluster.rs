@@ -138,12 +138,17 @@ fn suggest(repo: &Repo, plan: &Plan) -> Result<()> {
 pub(crate) fn print_experiment(repo: &Repo, missing: &Missing, port: u16) {
     let Some((experiment, recipe)) = missing.experiment.as_ref().zip(missing.recipe()) else { return };
     let plan = Plan { shape: Shape::of_chapter(missing.chapter), port, ..Plan::default() };
-    let (client, logs) = (programs::client_name(repo), shell::path(repo, &nodes_folder(repo)));
     for command in recipe.commands(&experiment.steps, |name| Some(plan.find(name).ok()?.port)) {
-        println!("      {}", command.replace("target/cluster", &logs).replace("ha-cli", &client));
+        println!("      {}", localised(repo, &command));
     }
     say!("\n  With the promise:  {}", recipe.with.says);
     say!("  Without it:        {}\n", recipe.without.says);
+}
+
+/// Replaces `ha-cli` and the nodes' folder in shell commands, so that they work in the user's shell.
+pub(crate) fn localised(repo: &Repo, commands: &str) -> String {
+    let (client, logs) = (programs::client_name(repo), shell::path(repo, &nodes_folder(repo)));
+    commands.replace("target/cluster", &logs).replace("ha-cli", &client)
 }
 
 /// Starts these nodes of the plan. Those of a new plan start without data.

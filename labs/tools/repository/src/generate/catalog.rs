@@ -96,10 +96,13 @@ impl Repo {
             ..common(exercise)
         });
         let exercises = entries.collect();
+        let experiments = lessons::terminal_experiments::load(&self.root, lab.id)?.all;
         Ok(Catalog {
             lab: lab.id,
             title: lab.title.clone(),
             layer: lab.layer,
+            riddle: experiments.iter().any(|experiment| experiment.recipe.is_some()),
+            programs: lab.has_programs(),
             exercises,
             detour: lab.detour,
             recommended,

@@ -1,7 +1,6 @@
 //! Which code the stored results belong to, and which exercises were scored last.
 
 use std::collections::BTreeMap;
-use std::fs;
 
 use anyhow::{Context, Result};
 use formats::catalog::Catalog;
@@ -52,8 +51,7 @@ impl Repo {
 
 /// The digest of each exercise's current code.
 pub(crate) fn digests(repo: &Repo, lab: &Lab) -> Result<Digests> {
-    let text = fs::read_to_string(repo.path(format!("tests/lab-{}/catalog.json", lab.id)));
-    let catalog = Catalog::parse(&text.unwrap_or_default()).unwrap_or_default();
+    let catalog = Catalog::read(&repo.root, lab.id).unwrap_or_default();
     let sources = Sources::read(&repo.path(&lab.lab));
     let digest = |id: &str| {
         let needs = catalog.exercise(id).and_then(|exercise| exercise.needs.as_deref());

@@ -3,6 +3,7 @@
 
 pub(crate) mod history;
 mod load;
+mod steps;
 mod unscored;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -10,6 +11,7 @@ use std::fs;
 use std::path::PathBuf;
 
 use anyhow::{Context, Result};
+use formats::finished_steps::PROGRESS;
 use formats::report::{CURRENT_LAB, HISTORY, Report, Star, State, Tally};
 use lessons::exercise_id::ExerciseId;
 use lessons::labs::Lab;
@@ -18,8 +20,6 @@ use lessons::review::{Record, missing_answers};
 use serde::{Deserialize, Serialize};
 
 use crate::repo::{self, Repo};
-
-const FILE: &str = "progress.toml";
 
 const HEAD: &str = "\
 # Your progress, kept by `cargo workbook`. Yours to read, to edit and to delete; git ignores it.
@@ -32,7 +32,7 @@ const HEAD: &str = "\
 pub struct Progress {
     /// The lab that the learner scored or reset last. Earlier releases neither write nor read this key.
     pub current_lab: Option<u32>,
-    /// Keyed by exercise ID, or by a step of the evening.
+    /// Keyed by exercise ID, or by a drill, a riddle or a step of the evening.
     pub exercises: BTreeMap<String, ExerciseProgress>,
     /// The results of `cargo workbook quiz`, keyed by question ID.
     pub questions: BTreeMap<String, Record>,
@@ -51,7 +51,7 @@ pub struct ExerciseProgress {
     /// The stars that a design has earned.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub stars: Vec<Star>,
-    /// Whether the learner looked at the reference before the exercise passed.
+    /// Whether the learner looked at the reference before the exercise passed, or gave up or skipped a riddle.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub gave_up: bool,
 }
@@ -177,9 +177,9 @@ impl Progress {
         let path = fs::canonicalize(path(repo)).unwrap_or_else(|_| path(repo));
         let contents = load::read(&path)?;
         if let Some(damage) = &contents.damage {
-            let copy = repo.back_up([&PathBuf::from(FILE)])?.join(FILE);
+            let copy = repo.back_up([&PathBuf::from(PROGRESS)])?.join(PROGRESS);
             eprintln!(
-                "warning: {FILE} was damaged: {damage}\nThe readable parts were kept, and the old file is backed up as {}",
+                "warning: {PROGRESS} was damaged: {damage}\nThe readable parts were kept, and the old file is backed up as {}",
                 repo::here().show(copy)
             );
         }
@@ -217,6 +217,7 @@ impl Progress {
         text + "\n"
     }
 
+    /// The file's text. [`formats::finished_steps`] relies on a header for each step and a line for each key.
     fn to_text(&self, questions: &[Question]) -> String {
         let mut ids: Vec<_> = self.exercises.keys().collect();
         ids.sort_by_key(|id| ExerciseId::of(id));
@@ -246,12 +247,13 @@ impl Repo {
 }
 
 fn path(repo: &Repo) -> PathBuf {
-    repo.path(FILE)
+    repo.path(PROGRESS)
 }
 
 #[cfg(test)]
 mod tests {
     use formats::files;
+    use formats::finished_steps::FinishedSteps;
     use formats::report::{Design, Score, Stars};
 
     use super::*;
@@ -301,6 +303,17 @@ mod tests {
             stored.remove("summary");
             let written = toml::from_str::<Progress>(&text).unwrap().to_text(&[]);
             assert_eq!(written.parse::<toml::Table>().unwrap(), stored, "{}", file.display());
+
+            // The score reads the same file without a TOML parser.
+            let (progress, finished) =
+                (toml::from_str::<Progress>(&text).unwrap(), FinishedSteps::parse(&text));
+            for (key, entry) in &progress.exercises {
+                let is_finished = match key.parse() {
+                    Ok(id) => progress.done(id),
+                    Err(_) => entry.state == LastScore::Was(State::Passed) || entry.gave_up,
+                };
+                assert_eq!(finished.contains(key), is_finished, "{key} in {}", file.display());
+            }
         }
     }
 

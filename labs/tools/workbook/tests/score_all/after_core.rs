@@ -31,7 +31,7 @@ fn assert_overview(copy: &TempDir, parts: &[&str]) -> String {
 }
 
 #[test]
-fn the_design_task_comes_first_then_the_drill_then_the_next_chapter() {
+fn the_design_task_comes_first_then_the_drill_the_riddle_and_the_next_chapter() {
     let copy = untouched_copy();
     pass_core(&copy, 1, None);
     let design = ["core: 3 of 3", "Next  1.10 ", "http://localhost:3000/ch01-one-replica.html#"];
@@ -41,7 +41,10 @@ fn the_design_task_comes_first_then_the_drill_then_the_next_chapter() {
 
     let stars = Stars { safe: true, live: true, ..Stars::default() };
     pass_core(&copy, 1, Some(Design { id: "1.10".into(), state: State::Failed, stars, ..Design::default() }));
-    assert_overview(&copy, &["Next  cargo workbook drill 1", "Then  Chapter 2", "watch 2"]);
+    assert_overview(
+        &copy,
+        &["Next  cargo workbook drill 1", "Then  cargo workbook riddle 1", "Then  Chapter 2", "watch 2"],
+    );
 }
 
 #[test]
@@ -58,8 +61,8 @@ fn a_skipped_design_task_returns_only_as_an_option_after_the_main_path() {
         &copy,
         &[
             "Next  cargo workbook drill 11",
-            "Then  cargo workbook riddle 9",
             "Then  Graduation",
+            "also     cargo workbook riddle 9",
             "Or    1.10 ",
         ],
     );

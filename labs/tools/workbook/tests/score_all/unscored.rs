@@ -1,8 +1,6 @@
 //! Code that is written but has no stored score, as after `cargo clean`.
 
 use std::fs;
-use std::os::unix::fs::symlink;
-use std::path::Path;
 
 use formats::report::State;
 use tempfile::TempDir;
@@ -60,7 +58,6 @@ fn commands_take_unscored_code_into_account() {
 #[test]
 fn every_kind_of_starter_is_unwritten_until_its_code_changes() {
     let copy = untouched_copy();
-    symlink(Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../tests"), copy.path().join("tests")).unwrap();
     for lab in ["5", "11", "12"] {
         assert_says(&copy, &["reset", lab, "--yes"], "Reset lab");
     }

@@ -1,24 +1,21 @@
 //! The end of a screen: the next exercise, or the steps after the core.
 
 use std::fmt::Write;
-use std::fs;
 
 use colored::Colorize;
-use formats::after_core::{AfterCore, Chapter, DesignTask, Drill, Line};
-use formats::catalog::Catalog;
+use formats::finished_steps::FinishedSteps;
+use formats::main_path::{self, AfterCore, Line, Status};
 
 use super::{Layout, Row, Screen, field, indented, passed};
-use crate::snapshot;
 use crate::verdict::Outcome;
+use crate::{report, snapshot};
 
 impl Screen<'_> {
     pub(super) fn next_step(&self, out: &mut String, layout: Layout) {
         if self.follows_core && self.task.is_some_and(is_done) {
             return self.after_core(out, |_| true);
         }
-        let open = || self.rows.iter().filter(|row| !passed(row) && !row.is_ignored);
-        let next = open().find(|row| row.is_started).or_else(|| open().find(|row| row.exercise.core));
-        match next.or_else(|| self.recommended(open())) {
+        match self.first_open(|row| !row.is_ignored) {
             Some(next) => self.next_exercise(out, next, layout),
             None if self.is_empty() && self.own_tests.is_some() => {
                 indented(out, "  ", "No exercise matches. The result of your own tests is above.\n");
@@ -31,9 +28,15 @@ impl Screen<'_> {
         }
     }
 
-    /// The lab's recommended extra if it is among `rows`, or else the first of them.
-    fn recommended<'r>(&self, rows: impl Iterator<Item = &'r Row>) -> Option<&'r Row> {
-        rows.min_by_key(|row| self.catalog.recommended.as_ref() != Some(&row.exercise.id))
+    /// The row to work on, among those for which `is_candidate` returns true.
+    fn first_open(&self, is_candidate: fn(&Row) -> bool) -> Option<&Row> {
+        let row_of = |id: &str| self.rows.iter().find(|row| row.exercise.id == id && is_candidate(row));
+        let next = main_path::next_exercise(self.catalog, |exercise| {
+            row_of(&exercise.id).map(|row| Status { state: row.outcome.state(), is_started: row.is_started })
+        });
+        // An author's new exercise may not be in the catalog yet.
+        let any_open = || self.rows.iter().find(|row| is_candidate(row) && !passed(row));
+        next.and_then(|exercise| row_of(&exercise.id)).or_else(any_open)
     }
 
     /// Links to the upstream fix of each bug that the learner has fixed.
@@ -86,8 +89,13 @@ impl Screen<'_> {
         };
         let exercise = self.catalog.exercise(id).unwrap_or(&next.exercise);
         let name = format!("{} {}", exercise.id, exercise.title).bold();
-        let extra = if exercise.core { "" } else { ", an extra" };
-        field(out, if is_beginning { "Start" } else { "Next" }, &format!("{name}{extra}"));
+        if self.core_passes() {
+            // The main path goes on without this exercise, and its next step follows below.
+            field(out, "Extra", &name.to_string());
+        } else {
+            let extra = if exercise.core { "" } else { ", an extra" };
+            field(out, if is_beginning { "Start" } else { "Next" }, &format!("{name}{extra}"));
+        }
         if !exercise.file.is_empty() {
             let file = self.folder.show(&exercise.file);
             field(out, "Open", &format!("{file}, at todo!(\"lab {}\")", exercise.id));
@@ -104,9 +112,14 @@ impl Screen<'_> {
         self.core_passes_anyway(out, layout);
     }
 
+    /// Whether this run has scored all core exercises, and they pass.
+    fn core_passes(&self) -> bool {
+        self.core().is_some_and(|(passed, all)| passed == all)
+    }
+
     /// Says that the learner may go on, although a started extra makes the test fail.
     pub(super) fn core_passes_anyway(&self, out: &mut String, layout: Layout) {
-        if self.core().is_none_or(|(passed, all)| passed < all) {
+        if !self.core_passes() {
             return;
         }
         let open = self.rows.iter().filter(|row| !passed(row) && !row.is_ignored);
@@ -132,26 +145,20 @@ impl Screen<'_> {
 
     /// Prints those lines of the steps after the core for which `is_shown` returns true.
     fn after_core(&self, out: &mut String, is_shown: impl Fn(&Line) -> bool) {
-        let design = self.task.filter(|task| !is_done(task)).map(|Row { exercise, .. }| DesignTask {
-            id: exercise.id.clone(),
-            title: exercise.title.clone(),
-            file: self.folder.show(&exercise.file),
-            section: exercise.chapter.clone(),
-        });
-        let drill = match self.has_programs {
-            true => Some(Drill::Programs),
-            false => self.catalog.layer.then_some(Drill::Answers),
-        };
-        let has_bugs = self.catalog.exercises.iter().any(|exercise| exercise.bug.is_some());
-        let steps = AfterCore { lab: self.lab, design, drill, has_bugs, chapter: chapter(self.lab + 1) };
-        for Line { label, text, .. } in steps.lines(&self.book).into_iter().filter(is_shown) {
+        let root = snapshot::root(self.lab).unwrap_or_default();
+        let mut finished = FinishedSteps::read(&root);
+        // The result of this run is saved only after its screen is printed.
+        finished.absorb(&report::of(self));
+        let steps = AfterCore::find(&root, self.catalog, &finished);
+        let lines = steps.lines(&self.book, |path| self.folder.show(path));
+        for Line { label, text, .. } in lines.into_iter().filter(is_shown) {
             field(out, label, &if label == "Next" { text.bold().to_string() } else { text });
         }
         out.push('\n');
     }
 
     fn finished(&self, out: &mut String) {
-        let extra = self.recommended(self.rows.iter().filter(|row| row.is_ignored));
+        let extra = self.first_open(|row| row.is_ignored);
         let result = match extra {
             Some(_) if self.has_programs => "Every program that you have started passes.".to_string(),
             Some(_) => "All core exercises pass.".to_string(),
@@ -174,12 +181,4 @@ impl Screen<'_> {
 
 fn is_done(task: &Row) -> bool {
     matches!(&task.outcome, Outcome::Judged(stars, _) if stars.is_enough())
-}
-
-/// The chapter with this number, if it has a lab on the main path.
-fn chapter(lab: u32) -> Option<Chapter> {
-    let file = snapshot::root(lab)?.join(format!("tests/lab-{lab}/catalog.json"));
-    let catalog = Catalog::parse(&fs::read_to_string(file).ok()?).ok().filter(|catalog| !catalog.detour)?;
-    let section = catalog.exercises.first()?.chapter.clone();
-    Some(Chapter { lab, title: catalog.title, section })
 }

@@ -36,7 +36,7 @@ fn failed(cause: Cause) -> Verdict {
 
 /// The report of a drill without incidents, on one line.
 fn report(promises: &[TestedPromise], failing: &[&str]) -> String {
-    let text = render(&Repo::find().unwrap(), promises, &[], &ids(failing))
+    let text = render(&Repo::find().unwrap(), promises, &[], &ids(failing), &[])
         + &verdict::render(&[], promises, &[], "logs".as_ref());
     Vec::from_iter(terminal::plain(&text).split_whitespace()).join(" ")
 }
@@ -84,6 +84,29 @@ fn an_experiment_without_a_result_is_inconclusive() {
     experiment_of(&mut promises, "5.1").verdict = Verdict::Inconclusive("no vote was logged".into());
     let text = report(&promises, &[]);
     assert!(text.contains(&format!("{INCONCLUSIVE}, because no vote was logged.")), "{text}");
+}
+
+#[test]
+fn a_promise_without_an_experiment_admits_that_its_exercise_ran_in_the_incidents() {
+    let repo = Repo::find().unwrap();
+    for (chapter, id) in [(8, "8.6"), (8, "8.7"), (9, "9.6")] {
+        let mut promises = load(&repo, &[chapter], &ids(&[id])).unwrap();
+        promises.retain(|promise| matches!(promise.untested, Some(Untested::Impossible(_))));
+        let text = |in_incidents: &[&str]| {
+            let text = render(&repo, &promises, &[], &[], &ids(in_incidents));
+            Vec::from_iter(text.split_whitespace()).join(" ")
+        };
+        assert!(
+            text(&[id]).contains("your code ran") && !text(&[id]).contains("not tested"),
+            "{}",
+            text(&[id])
+        );
+        assert!(
+            text(&[]).contains("not tested here") && !text(&[]).contains("your code ran"),
+            "{}",
+            text(&[])
+        );
+    }
 }
 
 #[test]

@@ -1,0 +1,179 @@
+//! The order of the main path: a lab's core exercises, its design task, its drill, its riddle, and then the
+//! next chapter. The score and `cargo workbook` both take the next step from here, so that they agree.
+//!
+//! The steps belong to the lab that was scored last. So a learner skips the rest of a lab by scoring a later
+//! one, and the path never leads back to an earlier lab.
+
+use std::path::Path;
+
+use crate::book_address::BookAddress;
+use crate::catalog::{Catalog, Exercise};
+use crate::finished_steps::{FinishedSteps, drill_key, riddle_key};
+use crate::report::State;
+
+/// The chapter whose riddle continues the lab of bugs, because those bugs are in the cluster's failover.
+const RIDDLE_AFTER_BUGS: u32 = 9;
+
+/// What is known about an exercise that the learner could work on.
+#[derive(Clone, Copy)]
+pub struct Status {
+    /// The result of the last score.
+    pub state: State,
+    /// Whether the learner has written part of the exercise.
+    pub is_started: bool,
+}
+
+/// Why an exercise is suggested. An earlier reason takes precedence.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Reason {
+    Failing,
+    Started,
+    Core,
+    Recommended,
+    Extra,
+}
+
+/// The exercise to work on within a lab. `status` returns `None` for an exercise that is not to be suggested.
+pub fn next_exercise(catalog: &Catalog, status: impl Fn(&Exercise) -> Option<Status>) -> Option<&Exercise> {
+    let reason = |exercise: &Exercise| {
+        let Status { state, is_started } = status(exercise)?;
+        match state {
+            State::Passed => None,
+            State::Failed => Some(Reason::Failing),
+            // Whole programs are alternatives to each other, so none of them is due before the others.
+            State::NotStarted if is_started && !catalog.programs => Some(Reason::Started),
+            State::NotStarted if exercise.core && !catalog.programs => Some(Reason::Core),
+            State::NotStarted if catalog.recommended.as_ref() == Some(&exercise.id) => {
+                Some(Reason::Recommended)
+            }
+            State::NotStarted => Some(Reason::Extra),
+        }
+    };
+    let open = catalog.exercises.iter().enumerate().filter_map(|(index, one)| Some((reason(one)?, index)));
+    open.min().map(|(_, index)| &catalog.exercises[index])
+}
+
+/// The steps that are left in a lab whose core passes.
+pub struct AfterCore {
+    lab: u32,
+    /// The design task, unless the lab has none or it is done.
+    pub design: Option<Exercise>,
+    /// What the drill runs, unless the lab has no drill or it has passed.
+    drill: Option<&'static str>,
+    /// Whether the chapter has a riddle that the learner has neither solved nor skipped.
+    has_riddle: bool,
+    /// Whether to mention [`RIDDLE_AFTER_BUGS`]. It is never the next step, because the learner may have
+    /// skipped it in its own chapter.
+    mentions_earlier_riddle: bool,
+    /// The lab of the next chapter. `None` at the end of the main path, where Graduation follows.
+    pub chapter: Option<Catalog>,
+}
+
+/// A line on the screen.
+pub struct Line {
+    /// The word in the left column.
+    pub label: &'static str,
+    /// The rest of the line.
+    pub text: String,
+    /// Whether a screen that already has a verdict can do without this line.
+    pub is_detail: bool,
+}
+
+impl AfterCore {
+    /// The steps after the core of the lab with this `catalog`. `root` is the repository root.
+    pub fn find(root: &Path, catalog: &Catalog, finished: &FinishedSteps) -> AfterCore {
+        let lab = catalog.lab;
+        let drill = if catalog.programs {
+            // The learner may finish the programs weeks apart, so each has a result of its own.
+            let awaits_drill = |program: &Exercise| {
+                finished.contains(&program.id) && !finished.contains(&drill_key(&program.id))
+            };
+            catalog.exercises.iter().any(awaits_drill).then_some("your programs among real servers")
+        } else {
+            (catalog.layer && !finished.contains(&drill_key(lab))).then_some("your code in running nodes")
+        };
+        let has_bugs = catalog.exercises.iter().any(|exercise| exercise.bug.is_some());
+
+        AfterCore {
+            lab,
+            design: catalog.task.clone().filter(|task| !finished.contains(&task.id)),
+            drill,
+            has_riddle: catalog.riddle && !finished.contains(&riddle_key(lab)),
+            mentions_earlier_riddle: has_bugs && !finished.contains(&riddle_key(RIDDLE_AFTER_BUGS)),
+            chapter: next_chapter(root, catalog, finished),
+        }
+    }
+
+    /// The steps in their order. The first line has the label `Next`. `show_path` converts a path from the
+    /// repository root into one from the learner's current folder.
+    pub fn lines(&self, book: &BookAddress, show_path: impl Fn(&str) -> String) -> Vec<Line> {
+        let line = |label, text| Line { label, text, is_detail: false };
+        let detail = |label, text| Line { label, text, is_detail: true };
+        let riddle = |chapter| format!("cargo workbook riddle {chapter}  (find a bug in running nodes)");
+        let (lab, mut lines) = (self.lab, Vec::new());
+
+        if let Some(Exercise { id, title, file, chapter, .. }) = &self.design {
+            lines.extend([
+                line("Next", format!("{id} {title}, the design task")),
+                detail("Open", show_path(file)),
+                detail("Read", book.url(chapter)),
+                line("Score", format!("cargo test -p lab-{lab} -- {id}")),
+                detail("Hint", format!("cargo workbook hint {id}")),
+            ]);
+        }
+        if let Some(what) = self.drill {
+            lines.push(line("Then", format!("cargo workbook drill {lab}  ({what})")));
+        }
+        if self.has_riddle {
+            lines.push(line("Then", riddle(lab)));
+        }
+
+        let (name, page) = match &self.chapter {
+            Some(Catalog { lab, title, exercises, .. }) => {
+                let section = exercises.first().map_or("", |exercise| &exercise.chapter);
+                (format!("Chapter {lab}: {title}"), section.split('#').next().unwrap_or_default())
+            }
+            None => ("Graduation".into(), "graduation.html"),
+        };
+        lines.extend([line("Then", name), line("Read", book.url(page))]);
+
+        lines.extend(self.way_to_skip().map(|command| line("Or skip", command)));
+        if self.mentions_earlier_riddle {
+            lines.push(line("Also", riddle(RIDDLE_AFTER_BUGS)));
+        }
+
+        lines[0].label = "Next";
+        lines
+    }
+
+    /// The command that skips the next step, if that step is optional.
+    fn way_to_skip(&self) -> Option<String> {
+        let go_on = match &self.chapter {
+            Some(chapter) => format!("cargo test -p lab-{}", chapter.lab),
+            None => "cargo workbook drill all".into(),
+        };
+        if self.design.is_some() {
+            Some(format!("{go_on}  (nothing later needs the design task)"))
+        } else if self.drill.is_some() {
+            self.chapter.is_some().then(|| format!("{go_on}  (nothing later needs the drill)"))
+        } else {
+            self.has_riddle.then(|| format!("cargo workbook riddle {} --skip", self.lab))
+        }
+    }
+}
+
+/// The first later lab of the main path whose core does not pass yet.
+fn next_chapter(root: &Path, current: &Catalog, finished: &FinishedSteps) -> Option<Catalog> {
+    let main_path_from = |first: u32| {
+        (first..).map_while(move |lab| Catalog::read(root, lab)).filter(|catalog| !catalog.detour)
+    };
+    let core_passes = |catalog: &Catalog| {
+        catalog.exercises.iter().filter(|exercise| exercise.core).all(|core| finished.contains(&core.id))
+    };
+    // A whole program can be written at any time, so the path resumes after the last core that passes.
+    let last = match current.programs {
+        true => main_path_from(0).filter(core_passes).last().map_or(0, |catalog| catalog.lab),
+        false => current.lab,
+    };
+    main_path_from(last + 1).find(|catalog| !core_passes(catalog))
+}
