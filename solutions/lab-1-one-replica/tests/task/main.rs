@@ -5,6 +5,7 @@
 mod starter;
 
 mod mistakes;
+mod planted;
 mod redis;
 mod stop_and_wait;
 

@@ -5,6 +5,7 @@
 mod starter;
 
 mod mistakes;
+mod planted;
 mod two_trees;
 
 use design::launch;
