@@ -2,7 +2,7 @@ use design::replica_sync::{Data, REPLICA, ReplicaSync, Request};
 use design::{Id, Io, Member};
 
 // <exercise 1.10>
-/// The master carries out each request and sends it to the replica, which carries it out, too.
+/// The master applies each write and forwards it to the replica, which applies it too.
 pub struct Process {
     data: Data,
 }

@@ -4,7 +4,7 @@ use design::{Id, Io, Member};
 use serde::{Deserialize, Serialize};
 
 // <exercise 2.10>
-/// A replica says how many writes it has, and the master sends the rest. All of it is on the disk, too.
+/// A replica tells the master how many writes it has, and gets the rest. Each node saves all its state.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct Process {
     master: Id,
@@ -13,9 +13,10 @@ pub struct Process {
 
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Message {
-    Have(usize),
-    /// After so many writes come these.
-    Next(usize, Vec<Write>),
+    /// The replica has `count` writes.
+    Heartbeat { count: usize },
+    /// The writes that follow the first `count`.
+    Append { count: usize, writes: Vec<Write> },
 }
 
 impl Member for Process {
@@ -32,11 +33,11 @@ impl Member for Process {
 
     fn message(&mut self, from: Id, message: Message, io: &mut Io<Self>) {
         match message {
-            Message::Have(count) if count < self.writes.len() => {
-                io.send(from, Message::Next(count, self.writes[count..].to_vec()));
+            Message::Heartbeat { count } if count < self.writes.len() => {
+                io.send(from, Message::Append { count, writes: self.writes[count..].to_vec() });
             }
-            Message::Next(count, next) if from == self.master && count == self.writes.len() => {
-                self.writes.extend(next);
+            Message::Append { count, writes } if from == self.master && count == self.writes.len() => {
+                self.writes.extend(writes);
                 io.save(self);
                 io.report(self.writes.clone());
             }
@@ -46,7 +47,7 @@ impl Member for Process {
 
     fn alarm(&mut self, io: &mut Io<Self>) {
         if self.master != io.me() {
-            io.send(self.master, Message::Have(self.writes.len()));
+            io.send(self.master, Message::Heartbeat { count: self.writes.len() });
         }
         io.alarm(Millis(100));
     }

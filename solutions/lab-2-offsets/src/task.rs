@@ -1,21 +1,25 @@
 //! Design task: partial resynchronisation.
 //!
-//! Three members hold the same data, a list of writes. At first, member 0 is the master and accepts the
-//! clients' writes. Sometimes an operator promotes another member ([`Request::Lead`]) and reconfigures the
-//! others ([`Request::Follow`]). That request may arrive seconds later. Until then the old master keeps
-//! running, and some clients keep writing to it. After a member's crash, the operator repeats its request.
+//! Three nodes hold the same data, a list of writes. At first, node 0 is the master and accepts the clients'
+//! writes. Sometimes an operator promotes another node ([`Request::Lead`]) and reconfigures the others
+//! ([`Request::Follow`]). That request may arrive seconds later. Until then the old master keeps running, and
+//! some clients keep writing to it. The operator may repeat a request, and always does after a node's crash.
 //!
 //! **The promise.** A replica that comes back never continues a history that is not its own, and soon has
 //! exactly what its master has.
 //!
-//! A member reports its list when it starts and whenever the list changes: `io.report(writes)`. A master
-//! never loses what it has reported, even in a crash. After a promotion, only the new master's list counts,
-//! and all other writes may be lost.
+//! A node reports its list whenever the list changes: `io.report(writes)`. A crash erases that report, so a
+//! node must also report when it starts.
 //!
-//! A member can crash in the middle of a call: messages that it has already sent still arrive, and unsaved
+//! - *Safe*: no list mixes two histories, and no replica accepts a client's write. A master never loses what
+//!   it has reported, even in a crash. After a promotion, only the new master's list counts, and all other
+//!   writes may be lost.
+//! - *Live*: the master accepts every write, and two seconds after the faults, all nodes have its list.
+//!
+//! A node can crash in the middle of a call: messages that it has already sent still arrive, and unsaved
 //! state is lost. A write takes 200 bytes in a message.
 //!
-//! A process uses [`Io`]: `io.send(to, message)`, `io.alarm(after)` (which replaces any earlier alarm),
+//! A node uses [`Io`]: `io.send(to, message)`, `io.alarm(after)` (which replaces any earlier alarm),
 //! `io.save(&disk)` and `io.report(…)`. After a crash, `start` gets the last save. An `Id` is a number.
 //!
 //! **Read next**, in `labs/given/design/src`: `lib.rs` for the possible faults, `io.rs` for the methods of
@@ -27,32 +31,41 @@ use design::{Id, Io, Member};
 use serde::{Deserialize, Serialize};
 
 // <exercise 2.10>
-/// The master sends each write at once. Twice a second a replica reports its history, and the master sends
-/// what is missing. A member saves all its state: a master must, and a replica then fetches less.
+/// The master sends each write at once. Twice a second a replica sends its history, and the master replies
+/// with what is missing. A node saves all its state: a master must, and a replica then fetches less.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct Process {
     master: Id,
-    past: Past,
+    history: History,
     writes: Vec<Write>,
 }
 
-/// The history of a list: the sequence of masters that have appended to it.
+/// Describes a list without its writes: which masters have appended to it, and how long it is.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Past {
-    /// For each promotion, the length of the list and an ID. The ID is random, because two masters that do
-    /// not know of each other must not choose the same one.
-    reigns: Vec<(usize, u32)>,
-    count: usize,
+pub struct History {
+    /// One term for each promotion, oldest first. The initial master's term has no entry.
+    terms: Vec<Term>,
+    length: usize,
+}
+
+/// The period from one promotion to the next.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+struct Term {
+    /// The length of the list at the promotion.
+    start: usize,
+    /// Random, because two masters that do not know of each other must not choose the same ID.
+    id: u32,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Message {
-    Have(Past),
+    /// A replica's history, from which the master can tell what it lacks.
+    Heartbeat { history: History },
     /// The master's history, and the last writes of its list.
-    Take(Past, Vec<Write>),
+    Append { history: History, suffix: Vec<Write> },
 }
 
-const BEAT: Millis = Millis(500);
+const HEARTBEAT_INTERVAL: Millis = Millis(500);
 
 impl Member for Process {
     type Task = CatchUp;
@@ -62,36 +75,36 @@ impl Member for Process {
     fn start(disk: Option<Process>, io: &mut Io<Self>) -> Self {
         let process = disk.unwrap_or_default();
         io.report(process.writes.clone());
-        io.alarm(BEAT);
+        io.alarm(HEARTBEAT_INTERVAL);
         process
     }
 
     fn message(&mut self, from: Id, message: Message, io: &mut Io<Self>) {
         match message {
             // Lengths alone would not do: after a promotion, two lists of the same length may differ.
-            Message::Have(theirs) if self.master == io.me() && theirs != self.past => {
-                let missing = self.writes[self.past.shared(&theirs)..].to_vec();
-                io.send(from, Message::Take(self.past.clone(), missing));
+            Message::Heartbeat { history } if self.master == io.me() && history != self.history => {
+                let suffix = self.writes[self.history.common_prefix(&history)..].to_vec();
+                io.send(from, Message::Append { history: self.history.clone(), suffix });
             }
 
             // An old master may still be sending, and its writes belong to another history.
-            Message::Take(theirs, suffix) if self.master == from => {
-                let shared = self.past.shared(&theirs);
-                let suffix_start = theirs.count - suffix.len();
+            Message::Append { history, suffix } if self.master == from => {
+                let common = self.history.common_prefix(&history);
+                let suffix_start = history.length - suffix.len();
 
                 // A stale message would shorten the list, and one after a gap would skip writes. The next
                 // heartbeat fetches whatever is missing.
-                let is_stale = theirs.reigns == self.past.reigns && theirs.count <= self.past.count;
-                let leaves_gap = suffix_start > shared;
+                let is_stale = history.terms == self.history.terms && history.length <= self.history.length;
+                let leaves_gap = suffix_start > common;
                 if is_stale || leaves_gap {
                     return;
                 }
 
-                // Writes after the shared prefix came from an old master, and the new one never had them.
+                // Writes after the common prefix came from an old master, and the new one never had them.
                 // Dropping only those avoids a full synchronisation.
-                self.writes.truncate(shared);
-                self.writes.extend(&suffix[shared - suffix_start..]);
-                self.past = theirs;
+                self.writes.truncate(common);
+                self.writes.extend(&suffix[common - suffix_start..]);
+                self.history = history;
                 io.save(self);
                 io.report(self.writes.clone());
             }
@@ -101,9 +114,9 @@ impl Member for Process {
 
     fn alarm(&mut self, io: &mut Io<Self>) {
         if self.master != io.me() {
-            io.send(self.master, Message::Have(self.past.clone()));
+            io.send(self.master, Message::Heartbeat { history: self.history.clone() });
         }
-        io.alarm(BEAT);
+        io.alarm(HEARTBEAT_INTERVAL);
     }
 
     fn request(&mut self, request: Request, io: &mut Io<Self>) {
@@ -111,7 +124,8 @@ impl Member for Process {
             // The old master may still append to its list, so the writes from here on need a new ID.
             Request::Lead if self.master != io.me() => {
                 self.master = io.me();
-                self.past.reigns.push((self.past.count, io.random(0..1 << 32) as u32));
+                let id = io.random(0..1 << 32) as u32;
+                self.history.terms.push(Term { start: self.history.length, id });
                 io.save(self);
             }
 
@@ -122,30 +136,33 @@ impl Member for Process {
 
             Request::Write(write) if self.master == io.me() => {
                 self.writes.push(write);
-                self.past.count += 1;
+                self.history.length += 1;
 
-                // Save first, so that no other member sees a write that a crash could undo.
+                // Save first, so that no other node sees a write that a crash could undo.
                 io.save(self);
                 io.report(self.writes.clone());
-                io.others().for_each(|other| io.send(other, Message::Take(self.past.clone(), vec![write])));
+                for other in io.others() {
+                    io.send(other, Message::Append { history: self.history.clone(), suffix: vec![write] });
+                }
             }
             _ => {}
         }
     }
 }
 
-impl Past {
-    /// The length of the common prefix of two lists. Within one master's term, one list is a prefix of the
-    /// other.
-    fn shared(&self, other: &Past) -> usize {
-        let same = self.reigns.iter().zip(&other.reigns).take_while(|(ours, theirs)| ours == theirs).count();
-        self.end_of(same).min(other.end_of(same))
+impl History {
+    /// The length of the common prefix of two lists. Within one term, one list is a prefix of the other, so
+    /// they agree until the last term that they share ends in either of them.
+    fn common_prefix(&self, other: &History) -> usize {
+        let pairs = self.terms.iter().zip(&other.terms);
+        let shared_terms = pairs.take_while(|(ours, theirs)| ours == theirs).count();
+        self.length_before(shared_terms).min(other.length_before(shared_terms))
     }
 
-    /// The length of the list when the promotion with this index happened, or its current length if there was
-    /// no such promotion.
-    fn end_of(&self, reign: usize) -> usize {
-        self.reigns.get(reign).map_or(self.count, |(begin, _)| *begin)
+    /// The length of the list when the term with this index began, or its current length if there is no such
+    /// term.
+    fn length_before(&self, index: usize) -> usize {
+        self.terms.get(index).map_or(self.length, |term| term.start)
     }
 }
 // </exercise>

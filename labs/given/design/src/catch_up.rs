@@ -15,7 +15,7 @@ pub enum CatchUp {}
 /// A request to a member.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Request {
-    /// The operator makes this member the master, with the data that it has.
+    /// The operator makes this member the master, with the data that it has. It may already be the master.
     Lead,
     /// The operator makes this member a replica of the given member.
     Follow(Id),

@@ -19,7 +19,7 @@ pub const REPLICA: Id = 1;
 /// Keys with their values.
 pub type Data = BTreeMap<char, Value>;
 
-/// What a client asks the master for.
+/// A client's write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Request {
     /// Set this key to this value.

@@ -31,8 +31,8 @@ impl fmt::Debug for Write {
 }
 
 impl Task for ThirtyReplicas {
-    /// A client writes this at the master.
+    /// A client's write, which only the master receives.
     type Request = Write;
-    /// This member adds the write to its copy.
+    /// This member adds the write to its copy. A crash empties the copy, so it then reports each write again.
     type Report = Write;
 }

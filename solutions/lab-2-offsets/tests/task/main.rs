@@ -18,10 +18,10 @@ use storm::tasks::catch_up::CatchUpWorld;
 
 #[test]
 fn mixing_two_histories_fails_the_safety_criterion() {
-    let mix = "No member ever mixes two histories.";
+    let mix = "No node ever mixes two histories.";
     loses::<CatchUpWorld>("the starter", launch::<starter::Process>, Safe, mix);
-    loses::<CatchUpWorld>("a new master keeps the old name", launch::<Wrong<NO_NEW_NAME>>, Safe, mix);
-    loses::<CatchUpWorld>("names are counted", launch::<Wrong<COUNTED_NAMES>>, Safe, mix);
+    loses::<CatchUpWorld>("a new master keeps the old ID", launch::<Wrong<NO_NEW_ID>>, Safe, mix);
+    loses::<CatchUpWorld>("IDs are counted", launch::<Wrong<COUNTED_IDS>>, Safe, mix);
     loses::<CatchUpWorld>("writes leave before they are saved", launch::<Wrong<SENT_FIRST>>, Safe, mix);
     loses::<CatchUpWorld>("a gap is not noticed", launch::<Wrong<GAP_IGNORED>>, Safe, mix);
 }
@@ -35,7 +35,7 @@ fn losing_reported_writes_fails_the_safety_criterion() {
 
 #[test]
 fn a_replica_that_never_catches_up_fails_the_liveness_criterion() {
-    let soon = "all members soon have what the master has";
+    let soon = "all nodes soon have what the master has";
     loses::<CatchUpWorld>("more data win", launch::<Wrong<LONGER_WINS>>, Live, soon);
     loses::<CatchUpWorld>("a replica asks only once", launch::<Wrong<ASKS_ONCE>>, Live, soon);
 }
@@ -55,7 +55,7 @@ fn a_report_from_before_a_crash_does_not_count() {
 
 #[test]
 fn long_storms_find_designs_that_forget_or_run_out() {
-    let soon = "all members soon have\nHave {";
+    let soon = "all nodes soon have\nHave {";
     loses_when_long::<CatchUpWorld>("no full synchronisation", launch::<Wrong<BOUNDED_BACKLOG>>, Live, soon);
     loses_when_long::<CatchUpWorld>("only recent terms are served", launch::<Wrong<FEW_TERMS>>, Live, soon);
     loses_when_long::<CatchUpWorld>(
@@ -75,7 +75,7 @@ fn excess_traffic_fails_the_cost_criterion() {
 #[test]
 fn targeted_faults_find_bugs_that_random_faults_miss() {
     loses_when_targeted::<CatchUpWorld>(
-        "a reign is named after its node",
+        "a term has its node's ID",
         launch::<Wrong<NAMED_AFTER_NODE>>,
         Safe,
         "mixes two histories",

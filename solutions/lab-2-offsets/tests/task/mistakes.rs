@@ -5,8 +5,8 @@ use design::catch_up::{CatchUp, Request, Write};
 use design::{Id, Io, Member};
 use serde::{Deserialize, Serialize};
 
-pub const NO_NEW_NAME: u8 = 1;
-pub const COUNTED_NAMES: u8 = 2;
+pub const NO_NEW_ID: u8 = 1;
+pub const COUNTED_IDS: u8 = 2;
 pub const SENT_FIRST: u8 = 3;
 pub const ROLE_FORGOTTEN: u8 = 4;
 pub const GAP_IGNORED: u8 = 5;
@@ -38,14 +38,14 @@ pub struct Process<const MISTAKE: u8> {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Disk {
     master: Id,
-    reigns: Vec<(u32, usize)>,
+    terms: Vec<(u32, usize)>,
     writes: Vec<Write>,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Message {
-    Have { reigns: Vec<(u32, usize)>, count: usize },
-    Next { reigns: Vec<(u32, usize)>, before: usize, writes: Vec<Write> },
+    Have { terms: Vec<(u32, usize)>, count: usize },
+    Next { terms: Vec<(u32, usize)>, before: usize, writes: Vec<Write> },
 }
 
 impl<const MISTAKE: u8> Member for Process<MISTAKE> {
@@ -67,25 +67,25 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
     fn message(&mut self, from: Id, message: Message, io: &mut Io<Self>) {
         self.heard = io.now();
         match message {
-            Message::Have { reigns, count } if self.master == io.me() => {
-                let shared = if MISTAKE == ALL_AGAIN { 0 } else { self.shared(&reigns, count) };
+            Message::Have { terms, count } if self.master == io.me() => {
+                let shared = if MISTAKE == ALL_AGAIN { 0 } else { self.shared(&terms, count) };
                 if MISTAKE == BOUNDED_BACKLOG && self.disk.writes.len() - shared > 256
-                    || MISTAKE == FEW_TERMS && self.disk.reigns.len() > reigns.len() + 32
+                    || MISTAKE == FEW_TERMS && self.disk.terms.len() > terms.len() + 32
                 {
                     return;
                 }
-                if reigns != self.disk.reigns || count != self.disk.writes.len() {
+                if terms != self.disk.terms || count != self.disk.writes.len() {
                     let writes = self.disk.writes[shared..].to_vec();
-                    io.send(from, Message::Next { reigns: self.disk.reigns.clone(), before: shared, writes });
+                    io.send(from, Message::Next { terms: self.disk.terms.clone(), before: shared, writes });
                 }
             }
-            Message::Next { reigns, before, writes } if MISTAKE == FROM_ANYBODY || self.master == from => {
+            Message::Next { terms, before, writes } if MISTAKE == FROM_ANYBODY || self.master == from => {
                 let end = before + writes.len();
-                let mut shared = self.shared(&reigns, end);
+                let mut shared = self.shared(&terms, end);
                 if MISTAKE == LONGER_WINS && end < self.disk.writes.len() {
                     return;
                 }
-                if reigns == self.disk.reigns && end <= self.disk.writes.len() {
+                if terms == self.disk.terms && end <= self.disk.writes.len() {
                     return;
                 }
                 if before > shared {
@@ -96,7 +96,7 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
                 }
                 self.disk.writes.truncate(shared);
                 self.disk.writes.extend(&writes[shared.saturating_sub(before)..]);
-                self.disk.reigns = reigns;
+                self.disk.terms = terms;
                 self.save_and_report(io);
             }
             _ => {}
@@ -112,20 +112,20 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
         match request {
             Request::Lead if self.master != me => {
                 self.master = me;
-                let last = self.disk.reigns.last().map_or(0, |(name, _)| *name);
+                let last = self.disk.terms.last().map_or(0, |(id, _)| *id);
                 self.promotions += 1;
-                let name = match MISTAKE {
-                    COUNTED_NAMES => last + 1,
+                let id = match MISTAKE {
+                    COUNTED_IDS => last + 1,
                     NAMED_AFTER_NODE => me as u32,
                     COUNTER_NOT_SAVED => 10 * self.promotions + me as u32,
                     _ => io.random(0..1 << 32) as u32,
                 };
                 if matches!(MISTAKE, NAMED_AFTER_NODE | COUNTER_NOT_SAVED) {
                     // Dropping a term without writes is harmless, as long as no ID is reused.
-                    self.disk.reigns.retain(|(_, begin)| *begin < self.disk.writes.len());
+                    self.disk.terms.retain(|(_, begin)| *begin < self.disk.writes.len());
                 }
-                if MISTAKE != NO_NEW_NAME {
-                    self.disk.reigns.push((name, self.disk.writes.len()));
+                if MISTAKE != NO_NEW_ID {
+                    self.disk.terms.push((id, self.disk.writes.len()));
                 }
                 if MISTAKE != PROMOTION_NOT_SAVED {
                     self.save_and_report(io);
@@ -143,7 +143,7 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
             Request::Write(_) if MISTAKE == DROPS_WHEN_ALONE && io.now().since(self.heard) > Millis(3000) => {
             }
             Request::Write(write) if MISTAKE == REPLICA_ACCEPTS && self.master != me => {
-                self.disk.reigns.push((io.random(0..1 << 32) as u32, self.disk.writes.len()));
+                self.disk.terms.push((io.random(0..1 << 32) as u32, self.disk.writes.len()));
                 self.disk.writes.push(write);
                 self.save_and_report(io);
             }
@@ -154,8 +154,8 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
                     self.save_and_report(io);
                 }
                 for other in io.others() {
-                    let reigns = self.disk.reigns.clone();
-                    io.send(other, Message::Next { reigns, before, writes: vec![write] });
+                    let terms = self.disk.terms.clone();
+                    io.send(other, Message::Next { terms, before, writes: vec![write] });
                 }
                 if MISTAKE == SENT_FIRST {
                     self.save_and_report(io);
@@ -169,8 +169,8 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
 impl<const MISTAKE: u8> Process<MISTAKE> {
     fn ask(&self, io: &mut Io<Self>) {
         if self.master != io.me() {
-            let Disk { reigns, writes, .. } = &self.disk;
-            io.send(self.master, Message::Have { reigns: reigns.clone(), count: writes.len() });
+            let Disk { terms, writes, .. } = &self.disk;
+            io.send(self.master, Message::Have { terms: terms.clone(), count: writes.len() });
         }
         if MISTAKE != ASKS_ONCE {
             io.alarm(Millis(match MISTAKE {
@@ -181,10 +181,10 @@ impl<const MISTAKE: u8> Process<MISTAKE> {
         }
     }
 
-    fn shared(&self, reigns: &[(u32, usize)], count: usize) -> usize {
-        let same = self.disk.reigns.iter().zip(reigns).take_while(|(ours, theirs)| ours == theirs).count();
-        let ours = self.disk.reigns.get(same).map_or(self.disk.writes.len(), |(_, begin)| *begin);
-        ours.min(reigns.get(same).map_or(count, |(_, begin)| *begin))
+    fn shared(&self, terms: &[(u32, usize)], count: usize) -> usize {
+        let same = self.disk.terms.iter().zip(terms).take_while(|(ours, theirs)| ours == theirs).count();
+        let ours = self.disk.terms.get(same).map_or(self.disk.writes.len(), |(_, begin)| *begin);
+        ours.min(terms.get(same).map_or(count, |(_, begin)| *begin))
     }
 
     fn save_and_report(&mut self, io: &mut Io<Self>) {

@@ -28,7 +28,12 @@ fn each_faulty_design_fails_the_expected_criterion() {
         Safe,
         gap,
     );
-    loses::<ThirtyReplicasWorld>("nothing is done", launch::<Wrong<IDLE>>, Safe, "no node sends anything");
+    loses::<ThirtyReplicasWorld>(
+        "nothing is done",
+        launch::<Wrong<IDLE>>,
+        Live,
+        "the master has not added it",
+    );
     loses::<ThirtyReplicasWorld>(
         "the master passes over what clients write",
         launch::<Wrong<DEAF>>,

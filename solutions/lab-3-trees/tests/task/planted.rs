@@ -82,6 +82,7 @@ impl Member for Process {
         let me = io.me();
         let is_last = self.source == MASTER
             || has("only the parent is asked")
+            || has("the children of node 5 ask only their parent") && parent(me) == 5
             || has("only its children ask the master") && parent(self.source) == MASTER;
         self.source = parent(if is_last { me } else { self.source });
         if has("node 1 is the only fallback") && self.source != parent(me) {
@@ -147,6 +148,7 @@ fn planted_bugs_lose_the_right_star() {
             ("no timer after a timeout", Loses(Live)),
             ("no timer after a reply", Harmless("the earlier timer still runs, and only fires sooner")),
             ("only the parent is asked", Loses(Live)),
+            ("the children of node 5 ask only their parent", Loses(Live)),
             ("only its children ask the master", Loses(Live)),
             ("node 1 is the only fallback", Loses(Live)),
         ],

@@ -128,7 +128,7 @@ fn each_cost_has_new_hints_after_those_of_the_design_are_used_up() {
     for (name, topic, left) in [
         ("bytes sent", "About the bytes sent", "Hints left: 2"),
         ("bytes sent", "About the bytes sent", "Hints left: 1"),
-        ("time until all members have a write", "About the replication delay", "Hints left: 2"),
+        ("time until all nodes have a write", "About the replication delay", "Hints left: 2"),
     ] {
         let mut report = two_stars();
         let cost = Cost { name: name.into(), unit: String::new(), yours: 2, most: 1, reference: 1 };

@@ -1,5 +1,7 @@
 //! Task 2: a reconnecting replica never continues from a diverged history.
 
+mod promotions;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use core_types::{Millis, Rng};
@@ -21,11 +23,17 @@ pub struct CatchUpWorld {
     master: Id,
     /// Whether the master has not been told yet that it leads. Until then, it may lose data like any replica.
     is_unaware: bool,
+    /// The state of the run just before the master learned of its promotion.
+    before_promotion: Option<Activity>,
+    /// When the master was promoted.
+    promoted_at: Millis,
+    /// Whether the operator takes [`SLOW_OPERATOR`] for each request in this term.
+    is_operator_slow: bool,
     /// The data that the master last reported, which it must not lose.
     committed: Vec<Write>,
     /// The data that each member last reported, even if it is down now.
     shown: [Vec<Write>; CatchUpWorld::MEMBERS],
-    /// Which members have reported nothing since their last crash.
+    /// Which members have reported, then crashed, and not reported since.
     is_silent: [bool; CatchUpWorld::MEMBERS],
     /// Whether the first master has crashed or been replaced. Until then, it leads without being told.
     is_first_term_over: bool,
@@ -38,10 +46,24 @@ pub struct CatchUpWorld {
     /// For each write, the writes before it, the first member that reported it, and the report's number.
     before: BTreeMap<u32, (Vec<Write>, Id, usize)>,
     /// The number of each member's last report.
-    last_report: [usize; CatchUpWorld::MEMBERS],
+    last_report: [Option<usize>; CatchUpWorld::MEMBERS],
     /// All (write, member) pairs that were ever reported.
     had: BTreeSet<(u32, Id)>,
     quiet: Quiet,
+}
+
+/// The time, and the counts of all effects that outlast a crash.
+#[derive(PartialEq, Eq)]
+struct Activity {
+    now: Millis,
+    meter: Meter,
+    reports: usize,
+}
+
+impl Activity {
+    fn of(context: &Context<Request>) -> Activity {
+        Activity { now: context.now, meter: context.meter.clone(), reports: context.reports }
+    }
 }
 
 /// The writes after the storm.
@@ -70,6 +92,10 @@ const MISSED: u32 = 300;
 const TRANSFER: Millis = Millis(10_000);
 /// The promotions that a member misses in a long storm.
 const MISSED_TERMS: u32 = 40;
+/// A master that is replaced within this time has had a short term.
+const SHORT_TERM: Millis = Millis(100);
+/// The longest time until the operator repeats its request after a crash.
+const SLOW_OPERATOR: Millis = Millis(1000);
 
 const ACCEPTS: &str = "A master accepts what clients write.";
 
@@ -91,7 +117,7 @@ impl World for CatchUpWorld {
     const FIGURES: &'static [Figure] = &[
         Figure { name: "bytes sent per 100 that a replica lacked", unit: "", most: 250, reference: 174 },
         Figure {
-            name: "time until all members have a write, without faults",
+            name: "time until all nodes have a write, without faults",
             unit: "ms",
             most: 100,
             reference: 4,
@@ -143,10 +169,13 @@ impl World for CatchUpWorld {
     }
 
     /// A series of promotions. During each master's term, one member is cut off and keeps an older history.
+    /// Or else a series of failbacks, which crashes interrupt.
     fn targeted(rng: &mut Rng) -> Vec<Timed<Request>> {
-        let other = |member: Id, rng: &mut Rng| (member + rng.between(1, 2) as Id) % Self::MEMBERS;
+        if rng.chance(25) {
+            return promotions::failbacks(rng);
+        }
         let first = rng.below(Self::MEMBERS as u64) as Id;
-        let second = other(first, rng);
+        let second = other_node(first, rng);
         let third = (0..Self::MEMBERS).sum::<Id>() - first - second;
         // `first` is master twice. In between, `second` discards the writes of that first term, while `third`
         // keeps some of them.
@@ -159,12 +188,12 @@ impl World for CatchUpWorld {
             let is_short = planned.is_empty() && rng.chance(30);
             let lasts = Millis(if is_short { rng.between(1, 50) } else { rng.between(1200, 2000) });
             let (master, absent) = planned.pop().unwrap_or_else(|| {
-                let master = other(masters[masters.len() - 1].1, rng);
-                (master, other(master, rng))
+                let master = other_node(masters[masters.len() - 1].1, rng);
+                (master, other_node(master, rng))
             });
             schedule.push(isolate(absent, at, lasts));
             if rng.chance(40) {
-                let member = other(absent, rng);
+                let member = other_node(absent, rng);
                 schedule.push(fault(
                     at + Millis(rng.below(lasts.0)),
                     Disruption::Crash { member, steps: 0, after: Millis(2) },
@@ -205,23 +234,8 @@ impl World for CatchUpWorld {
         schedule
     }
 
-    /// A few promotions, with a few writes in each term.
     fn small(rng: &mut Rng) -> Small<Request> {
-        let mut schedule = if rng.chance(20) { second_term() } else { Vec::new() };
-        let (mut at, mut masters) = (schedule.last().map_or(Millis::ZERO, |timed| timed.at), [0, 0]);
-        for number in 3..=rng.between(6, 17) as u32 {
-            at += Millis(rng.between(1, 480));
-            let act = if rng.chance(25) {
-                masters = [(masters[0] + rng.between(1, 2) as Id) % Self::MEMBERS, masters[0]];
-                Act::Request(masters[0], Request::Lead)
-            } else {
-                // Some clients still write to the previous master.
-                let master = masters[usize::from(rng.chance(25))];
-                Act::Request(master, Request::Write(Write::new(text(rng), number)))
-            };
-            schedule.push(Timed { at, act });
-        }
-        Small { schedule, faulty: Members::ALL }
+        Small { schedule: promotions::small(rng), faulty: Members::ALL }
     }
 
     fn asked(&mut self, member: Id, request: &Request, context: &mut Context<Request>) {
@@ -231,6 +245,9 @@ impl World for CatchUpWorld {
             Request::Write(write) => return self.expect(member, *write),
         };
         self.ordered[member] = Some(master);
+        if master == member && (member != self.master || self.is_unaware) {
+            self.before_promotion = Some(Activity::of(context));
+        }
         // A master that was paused receives the operator's earlier command only now.
         if master != self.master && (master == member || self.master == member) {
             self.promote(master, context);
@@ -249,7 +266,7 @@ impl World for CatchUpWorld {
         if by == self.master {
             self.check_master()?;
         }
-        self.last_report[by] = context.reports;
+        self.last_report[by] = Some(context.reports);
         self.measure(context.reports, context.now);
         Ok(())
     }
@@ -261,12 +278,15 @@ impl World for CatchUpWorld {
     }
 
     fn crashed(&mut self, member: Id, context: &mut Context<Request>) {
-        (self.ordered[member], self.is_silent[member]) = (None, true);
+        self.ordered[member] = None;
+        self.is_silent[member] = self.last_report[member].is_some();
         if member == self.master {
             self.end_term();
+            // If it has at most set its alarm since `Lead`, nobody can tell that from a lost request.
+            self.is_unaware |= self.before_promotion == Some(Activity::of(context));
         }
-        let late = Millis(context.rng.between(50, 1000));
-        context.wake(late, member as u64);
+        let delay = Millis(context.rng.between(50, SLOW_OPERATOR.0));
+        context.wake(if self.is_operator_slow { SLOW_OPERATOR } else { delay }, member as u64);
     }
 
     fn calm(&mut self, context: &mut Context<Request>) {
@@ -323,10 +343,15 @@ impl CatchUpWorld {
         self.master = member;
         self.end_term();
         self.committed.clone_from(&self.shown[member]);
+        // A node that forgets its promotion loses data only if it synchronises with its former master before
+        // the operator corrects either of them. With independent delays, that would hardly ever happen.
+        let was_short = context.now.since(self.promoted_at) < SHORT_TERM;
+        self.is_operator_slow = context.is_targeted && was_short && context.rng.chance(75);
+        self.promoted_at = context.now;
         for other in 0..Self::MEMBERS {
-            let late = if context.rng.chance(40) { 2500 } else { 10 };
-            let late = Millis(context.rng.between(1, late));
-            context.wake(late, other as u64);
+            let max_delay = if context.rng.chance(40) { 2500 } else { 10 };
+            let delay = Millis(context.rng.between(1, max_delay));
+            context.wake(if self.is_operator_slow { SLOW_OPERATOR } else { delay }, other as u64);
         }
     }
 
@@ -376,7 +401,7 @@ impl CatchUpWorld {
             show_writes(known),
             show_writes(before)
         );
-        Err(Lost::safe("No member ever mixes two histories.", seen).with_report(*earlier))
+        Err(Lost::safe("No node ever mixes two histories.", seen).with_report(*earlier))
     }
 
     /// Checks that the master has lost nothing that it has reported.
@@ -389,8 +414,8 @@ impl CatchUpWorld {
                 show_writes(&self.committed),
                 show_writes(now)
             );
-            return Err(Lost::safe("A master never loses what it has reported.", seen)
-                .with_report(self.last_report[self.master]));
+            let lost = Lost::safe("A master never loses what it has reported.", seen);
+            return Err(lost.with_report(self.last_report[self.master].unwrap_or_default()));
         }
         self.committed.clone_from(now);
         Ok(())
@@ -402,8 +427,11 @@ impl CatchUpWorld {
         if let Some(member) = self.is_silent.iter().position(|is_silent| *is_silent)
             && !self.committed.is_empty()
         {
-            let seen = format!("node {member} has reported nothing since its restart");
-            return Err(Lost::live("A member reports its list when it starts.", seen).about([member]));
+            let seen = format!(
+                "node {member} reported its list, then crashed, and has reported nothing since\n\
+                 a crash erases a report, so the node must repeat it after a restart"
+            );
+            return Err(Lost::live("A node reports its list when it starts.", seen).about([member]));
         }
         if self.committed.len() < self.quiet.base + self.quiet.asked.len() {
             let seen = format!(
@@ -425,7 +453,7 @@ impl CatchUpWorld {
             format!("node {member}{role} has {}", show_writes(data))
         });
         let seen = seen.collect::<Vec<_>>().join("\n");
-        Err(Lost::live("After the faults, all members soon have what the master has.", seen))
+        Err(Lost::live("After the faults, all nodes soon have what the master has.", seen))
     }
 
     /// Records replication latency. After the storm all lists get the same writes, so only lengths are
@@ -439,19 +467,9 @@ impl CatchUpWorld {
     }
 }
 
-/// Node 0 is replaced, and then promoted again with a write that only it has. It crashes at once, while its
-/// former master still accepts writes. The writes have the numbers 1 and 2.
-fn second_term() -> Vec<Timed<Request>> {
-    let ask = |at, member, request| Timed { at: Millis(at), act: Act::Request(member, request) };
-    vec![
-        isolate(0, Millis(1), Millis(400)),
-        ask(100, 0, Request::Write(Write::new('a', 1))),
-        ask(200, 1, Request::Lead),
-        ask(300, 0, Request::Follow(1)),
-        ask(400, 0, Request::Lead),
-        fault(Millis(401), Disruption::Crash { member: 0, steps: 0, after: Millis(1) }),
-        ask(401, 1, Request::Write(Write::new('b', 2))),
-    ]
+/// One of the two nodes other than this one.
+fn other_node(node: Id, rng: &mut Rng) -> Id {
+    (node + rng.between(1, 2) as Id) % CatchUpWorld::MEMBERS
 }
 
 /// Adds the promotions of all `masters` but the first, and the clients' writes.

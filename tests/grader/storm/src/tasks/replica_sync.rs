@@ -19,7 +19,9 @@ pub struct ReplicaSyncWorld {
     had: Vec<Data>,
     /// The data that the replica last reported. A crash empties it.
     copy: Data,
-    /// Whether the replica has reported nothing since its last crash.
+    /// Whether the replica has ever reported.
+    has_reported: bool,
+    /// Whether the replica has reported, then crashed, and not reported since.
     is_silent: bool,
     /// The number of values written so far.
     values: u64,
@@ -151,14 +153,18 @@ impl World for ReplicaSyncWorld {
         schedule
     }
 
-    /// A few writes to three keys.
+    /// A few writes to three keys. Some repeat an earlier one, so the master can return to an earlier state.
     fn small(rng: &mut Rng) -> Small<Request> {
         let (mut at, mut schedule) = (Millis::ZERO, Vec::new());
         for number in 1..=rng.between(1, 10) as u32 {
             at += Millis(rng.between(1, 600));
             let key = char::from(b'a' + rng.below(3) as u8);
-            let write =
-                if rng.chance(25) { Request::Delete(key) } else { Request::Set(key, Value::new(number)) };
+            let earlier = rng.pick(&schedule).and_then(Timed::request).copied();
+            let write = match earlier {
+                Some(earlier) if rng.chance(30) => earlier,
+                _ if rng.chance(25) => Request::Delete(key),
+                _ => Request::Set(key, Value::new(number)),
+            };
             schedule.push(Timed { at, act: Act::Request(MASTER, write) });
         }
         Small { schedule, faulty: Members::one(REPLICA) }
@@ -190,7 +196,9 @@ impl World for ReplicaSyncWorld {
             let seen = format!("the replica has {copy:?}; the master has {:?}", self.now());
             return Err(Lost::safe("The replica never has data that its master never had.", seen));
         }
-        (self.copy, self.is_silent) = (copy, false);
+        self.copy = copy;
+        self.has_reported = true;
+        self.is_silent = false;
         if self.copy == self.now()
             && let Some(since) = self.waiting.take()
         {
@@ -209,7 +217,8 @@ impl World for ReplicaSyncWorld {
     }
 
     fn crashed(&mut self, _: Id, _: &mut Context<Request>) {
-        (self.copy, self.is_silent) = (Data::new(), true);
+        self.copy.clear();
+        self.is_silent = self.has_reported;
     }
 
     fn calm(&mut self, context: &mut Context<Request>) {
@@ -258,7 +267,11 @@ impl ReplicaSyncWorld {
             return Ok(());
         }
         if self.is_silent {
-            let seen = format!("the replica has reported nothing since its restart\nthe master has {now:?}");
+            let seen = format!(
+                "the replica reported its data, then crashed, and has reported nothing since\n\
+                 a crash erases a report, so the replica must repeat it after a restart\n\
+                 the master has {now:?}"
+            );
             return Err(Lost::live("The replica reports its data when it starts.", seen));
         }
         let seen = format!("the replica has {:?}\nthe master has  {now:?}", self.copy);

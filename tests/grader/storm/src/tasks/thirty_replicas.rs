@@ -11,7 +11,7 @@ use crate::{
     World,
 };
 
-/// A master and thirty replicas. After the storm, the replica that sends the most is killed.
+/// A master and thirty replicas. After the storm, one of the replicas that send the most is killed.
 #[derive(Default)]
 pub struct ThirtyReplicasWorld {
     /// The clients' writes that the master has not added yet.
@@ -22,6 +22,8 @@ pub struct ThirtyReplicasWorld {
     copies: [usize; ThirtyReplicasWorld::MEMBERS],
     /// For each member, the numbers of the reports with which it added them.
     added: [Vec<usize>; ThirtyReplicasWorld::MEMBERS],
+    /// For each member, how many writes it had reported when a crash last emptied its copy.
+    erased: [usize; ThirtyReplicasWorld::MEMBERS],
     /// Writes since the storm.
     calm_writes: u32,
     /// The time of the last write after the storm, or else the end of the storm.
@@ -173,7 +175,7 @@ impl World for ThirtyReplicasWorld {
             };
             self.history.push(self.pending.remove(asked));
         } else if known != Some(index) {
-            return Err(Lost::safe(COPY, self.gap(by, write)).about([by]));
+            return Err(Lost::safe(COPY, self.gap(by, write) + &self.erased_reports(by)).about([by]));
         }
         (self.history[index].last, self.history[index].by) = (now, by);
         self.history[index].report = context.reports;
@@ -183,7 +185,9 @@ impl World for ThirtyReplicasWorld {
     }
 
     fn crashed(&mut self, member: Id, _: &mut Context<Write>) {
-        self.copies[member] = 0;
+        if self.copies[member] > 0 {
+            self.erased[member] = std::mem::take(&mut self.copies[member]);
+        }
         self.added[member].clear();
     }
 
@@ -211,8 +215,7 @@ impl World for ThirtyReplicasWorld {
             return Ok(());
         }
         if self.calm_writes == MEASURED {
-            let sent = |member: &Id| context.lines[*member].bytes - self.carried[*member];
-            let busiest = (MASTER + 1..Self::MEMBERS).max_by_key(sent).unwrap_or_default();
+            let busiest = self.victim(context);
             context.note(format!("now {}, one of the busiest, crashes permanently", Self::name(busiest)));
             context.kill(busiest);
         }
@@ -246,6 +249,32 @@ impl ThirtyReplicasWorld {
         writes.max_by_key(|written| written.last.since(written.at))
     }
 
+    /// The replica that has sent the most since the storm. In a regular tree that could always be the same
+    /// one, so a targeted storm picks any that has sent at least three quarters as much.
+    fn victim(&self, context: &mut Context<Write>) -> Id {
+        let sent = |member: &Id| context.lines[*member].bytes - self.carried[*member];
+        let replicas = MASTER + 1..Self::MEMBERS;
+        let busiest = replicas.clone().max_by_key(sent).unwrap_or_default();
+        if !context.is_targeted {
+            return busiest;
+        }
+        let busy: Vec<Id> = replicas.filter(|member| 4 * sent(member) >= 3 * sent(&busiest)).collect();
+        context.rng.pick(&busy).copied().unwrap_or(busiest)
+    }
+
+    /// A line for the verdict, if the member has reported writes, then crashed, and added none since.
+    fn erased_reports(&self, member: Id) -> String {
+        if self.copies[member] > 0 || self.erased[member] == 0 {
+            return String::new();
+        }
+        format!(
+            "\n{} reported {:?} before it crashed, but not since\n\
+             a crash empties a node's copy, so it must report every write again after a restart",
+            Self::name(member),
+            self.history[0].write
+        )
+    }
+
     /// Writes once more, unless every replica has the `awaited` writes.
     fn keep_writing(&mut self, awaited: usize, context: &mut Context<Write>) -> Result<(), Lost> {
         context.wake(PAUSE, 0);
@@ -256,7 +285,8 @@ impl ThirtyReplicasWorld {
         let (waited, all) = (context.now.since(self.since), self.history.len());
         if waited >= SOON_UNDER_LOAD {
             let (name, has) = (Self::name(behind), self.copies[behind]);
-            let seen = format!("{waited} after the storm, the master has {all} writes, and {name} has {has}");
+            let seen = format!("{waited} after the storm, the master has {all} writes, and {name} has {has}")
+                + &self.erased_reports(behind);
             return Err(Lost::live("A replica catches up while clients keep writing.", seen).about([behind]));
         }
         // Shrinking removes writes, so skip all numbers that a small storm may have used.
@@ -284,12 +314,6 @@ impl ThirtyReplicasWorld {
         };
         let all = self.history.len();
         let has = |member: &Id| self.copies[*member];
-        if context.meter.messages == 0 && all + self.pending.len() > 0 {
-            return Err(Lost::safe(
-                "Every replica gets everything.",
-                "clients write, and no node sends anything",
-            ));
-        }
         if let Some(Written { write, at, .. }) = self.pending.first() {
             let seen =
                 format!("a client wrote {write:?} at {at}, and the master has not added it to its copy");
@@ -300,6 +324,10 @@ impl ThirtyReplicasWorld {
         let Some(first) = behind.iter().copied().min_by_key(has) else { return Ok(()) };
         let mut seen =
             format!("the master has {all} writes, {} has {} of them", Self::name(first), has(&first));
+        seen += &self.erased_reports(first);
+        if context.meter.messages == 0 {
+            seen += "\nno node has sent a message";
+        }
         if behind.len() > 1 {
             seen += &format!("\n{} replicas are behind", behind.len());
         }

@@ -105,7 +105,7 @@ macro_rules! storm {
 }
 
 storm!(replica_sync, starter_1, solution_1, breaks "The replica never has data that its master never had.");
-storm!(catch_up, starter_2, solution_2, breaks "No member ever mixes two histories.");
+storm!(catch_up, starter_2, solution_2, breaks "No node ever mixes two histories.");
 storm!(thirty_replicas, starter_3, solution_3, breaks "A replica's copy is what the master has");
 storm!(failure_detection, starter_4, solution_4, breaks "No sentinel reports a running master as dead.");
 storm!(one_leader, starter_5, solution_5, breaks "Never two leaders in one epoch.");

@@ -5,7 +5,6 @@ use design::Id;
 use design::catch_up::{Request, Write};
 
 use super::{CatchUpWorld, SHORT_TERM, SLOW_OPERATOR, other_node, text};
-use crate::disruption::sort_by_time;
 use crate::targeted::{fault, isolate};
 use crate::{Act, Disruption, Timed, World};
 
@@ -33,7 +32,7 @@ pub(super) fn small(rng: &mut Rng) -> Vec<Timed<Request>> {
             _ => builder.write(master),
         }
     }
-    builder.finish()
+    builder.schedule
 }
 
 /// As many failbacks as fit into a storm.
@@ -43,7 +42,7 @@ pub(super) fn failbacks(rng: &mut Rng) -> Vec<Timed<Request>> {
         builder.fail_back();
         builder.now += SLOW_OPERATOR + SHORT_TERM;
     }
-    builder.finish()
+    builder.schedule
 }
 
 struct Builder<'a> {
@@ -72,9 +71,6 @@ impl Builder<'_> {
 
         // The other requests of a failback can be interrupted too, but rarely, because that often spoils it.
         self.maybe_interrupt(returning, 30);
-        self.write(returning);
-        self.now += STEP;
-        self.maybe_interrupt(returning, 10);
         self.write(returning);
         self.now += STEP;
         self.schedule.push(isolate(returning, self.now, Millis(3 * STEP.0)));
@@ -123,9 +119,5 @@ impl Builder<'_> {
 
     fn ask(&mut self, node: Id, request: Request) {
         self.schedule.push(Timed { at: self.now, act: Act::Request(node, request) });
-    }
-
-    fn finish(self) -> Vec<Timed<Request>> {
-        self.schedule
     }
 }
