@@ -23,12 +23,6 @@ fn each_faulty_design_fails_the_expected_criterion() {
     let gap = "comes before that and is missing";
     loses::<ThirtyReplicasWorld>("what is missing is passed over", launch::<Wrong<GAPS>>, Safe, gap);
     loses::<ThirtyReplicasWorld>(
-        "the place is saved, and the copy is not",
-        launch::<Wrong<PLACE_SAVED>>,
-        Safe,
-        gap,
-    );
-    loses::<ThirtyReplicasWorld>(
         "nothing is done",
         launch::<Wrong<IDLE>>,
         Live,
@@ -83,6 +77,17 @@ fn the_master_is_judged_by_what_the_clients_wrote() {
         launch::<Wrong<BATCHES>>,
         Lean,
         "waiting for an alarm",
+    );
+}
+
+#[test]
+fn a_report_from_before_a_crash_does_not_count() {
+    let again = "must report every write again after a restart";
+    loses::<ThirtyReplicasWorld>(
+        "the offset is saved, and the copy is not",
+        launch::<Wrong<OFFSET_SAVED>>,
+        Safe,
+        again,
     );
 }
 

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 pub const GAPS: u8 = 1;
 pub const TWICE: u8 = 2;
-pub const PLACE_SAVED: u8 = 3;
+pub const OFFSET_SAVED: u8 = 3;
 pub const NEVER_ASKS: u8 = 4;
 /// As in Redis: a replica only ever asks its configured master.
 pub const ONE_SOURCE: u8 = 5;
@@ -55,7 +55,7 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
         if MISTAKE == RECOVERS_FROM_PEERS {
             io.save(&0);
         }
-        let before = if MISTAKE == PLACE_SAVED { disk.unwrap_or_default() } else { 0 };
+        let before = if MISTAKE == OFFSET_SAVED { disk.unwrap_or_default() } else { 0 };
         Process {
             copy: Vec::new(),
             before,
@@ -159,7 +159,7 @@ impl<const MISTAKE: u8> Process<MISTAKE> {
         let first = self.next();
         self.copy.extend(writes);
         writes.iter().for_each(|write| io.report(*write));
-        if MISTAKE == PLACE_SAVED {
+        if MISTAKE == OFFSET_SAVED {
             io.save(&self.next());
         }
         if MISTAKE != MASTER_FOR_EVER {

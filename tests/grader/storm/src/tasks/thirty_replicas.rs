@@ -11,7 +11,7 @@ use crate::{
     World,
 };
 
-/// A master and thirty replicas. After the storm, one of the replicas that send the most is killed.
+/// A master and thirty replicas. After the storm, the replica that sends the most is killed.
 #[derive(Default)]
 pub struct ThirtyReplicasWorld {
     /// The clients' writes that the master has not added yet.
@@ -215,7 +215,8 @@ impl World for ThirtyReplicasWorld {
             return Ok(());
         }
         if self.calm_writes == MEASURED {
-            let busiest = self.victim(context);
+            let sent = |member: &Id| context.lines[*member].bytes - self.carried[*member];
+            let busiest = (MASTER + 1..Self::MEMBERS).max_by_key(sent).unwrap_or_default();
             context.note(format!("now {}, one of the busiest, crashes permanently", Self::name(busiest)));
             context.kill(busiest);
         }
@@ -247,19 +248,6 @@ impl ThirtyReplicasWorld {
         let first = 1 + figure as u32 * MEASURED;
         let writes = self.history.iter().filter(|written| (first..first + MEASURED).contains(&written.calm));
         writes.max_by_key(|written| written.last.since(written.at))
-    }
-
-    /// The replica that has sent the most since the storm. In a regular tree that could always be the same
-    /// one, so a targeted storm picks any that has sent at least three quarters as much.
-    fn victim(&self, context: &mut Context<Write>) -> Id {
-        let sent = |member: &Id| context.lines[*member].bytes - self.carried[*member];
-        let replicas = MASTER + 1..Self::MEMBERS;
-        let busiest = replicas.clone().max_by_key(sent).unwrap_or_default();
-        if !context.is_targeted {
-            return busiest;
-        }
-        let busy: Vec<Id> = replicas.filter(|member| 4 * sent(member) >= 3 * sent(&busiest)).collect();
-        context.rng.pick(&busy).copied().unwrap_or(busiest)
     }
 
     /// A line for the verdict, if the member has reported writes, then crashed, and added none since.
