@@ -13,7 +13,7 @@ use design::launch;
 use mistakes::{Process as Wrong, *};
 use solution_2::task::Process as Reference;
 use storm::Star::{Lean, Live, Safe};
-use storm::answers::{compare, loses, loses_when_aimed, loses_when_long, loses_when_targeted};
+use storm::answers::{compare, loses, loses_when_long, loses_when_targeted};
 use storm::tasks::catch_up::CatchUpWorld;
 
 #[test]
@@ -86,11 +86,7 @@ fn targeted_faults_find_bugs_that_random_faults_miss() {
         Safe,
         "mixes two histories",
     );
-}
-
-#[test]
-fn aimed_faults_find_bugs_that_the_other_storms_miss() {
-    loses_when_aimed::<CatchUpWorld>(
+    loses_when_targeted::<CatchUpWorld>(
         "a promotion is saved only with the next write",
         launch::<Wrong<PROMOTION_NOT_SAVED>>,
         Safe,

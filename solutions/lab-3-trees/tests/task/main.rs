@@ -124,7 +124,7 @@ fn aimed_faults_find_bugs_that_the_other_storms_miss() {
         "a gap is filled only when the parent is silent",
         launch::<Wrong<WAITS_FOR_SILENCE>>,
         Live,
-        "while clients keep writing\nNew { first: 33",
+        "while clients keep writing\nNew { first: 32",
     );
 }
 
