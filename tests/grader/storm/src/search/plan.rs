@@ -19,6 +19,8 @@ const TICK: Millis = Millis(1);
 const RESTARTED: Millis = Millis(3);
 /// After the last phase, the time in which the members handle what has waited for them.
 const AFTERMATH: Millis = Millis(50);
+/// The most variants that [`Plan::with_exposed_crashes`] returns.
+const EXPOSED_CRASHES: usize = 4;
 /// The numbers of requests that may follow a fault at once.
 const BURSTS: [usize; 4] = [0, 1, 3, 7];
 
@@ -36,6 +38,8 @@ pub(super) struct Plan {
     schedule: Vec<Timed<AnyRequest>>,
     /// When the last aimed fault began.
     since: Millis,
+    /// Whether a crash has prevented a save that follows a message or a report.
+    has_lost_save: bool,
 }
 
 /// The current partitions and pauses, which last until another fault replaces them.
@@ -83,7 +87,16 @@ impl Plan {
         let Small { schedule, faulty } = (space.small)(rng);
         let is_calm = schedule.iter().all(|timed| matches!(timed.act, Act::Request(..)));
         let (run_seed, network) = (rng.between(AIMED.start, AIMED.end - 1), Network::WHOLE);
-        let mut plan = Plan { space, faulty, depth: 0, network, run_seed, schedule, since: Millis::ZERO };
+        let mut plan = Plan {
+            space,
+            faulty,
+            depth: 0,
+            network,
+            run_seed,
+            schedule,
+            since: Millis::ZERO,
+            has_lost_save: false,
+        };
         if space.limits.has_majorities && is_calm && rng.chance(60) {
             let member = rng.below(space.members as u64) as Id;
             plan.relink(Links::OtherSideOnly, member, &[], rng);
@@ -133,7 +146,10 @@ impl Plan {
         let mut schedule = self.schedule.clone();
         schedule.extend(self.network.until(end));
         if !is_complete && self.since < self.space.end {
-            schedule.push(Timed { at: end + AFTERMATH, act: Act::Stop });
+            // A member that has forgotten its promise may do harm only when both sides meet again.
+            let aftermath =
+                if self.has_lost_save { Millis(self.space.limits.phase.0 / 2) } else { AFTERMATH };
+            schedule.push(Timed { at: end + aftermath, act: Act::Stop });
         }
         sort_by_time(&mut schedule);
         Storm { seed, run_seed: self.run_seed, schedule }
@@ -150,6 +166,7 @@ impl Plan {
             _ if !self.faulty.has(member) => false,
             Links::Muted | Links::OneCut => !history.peers(step).is_empty(),
             Links::RepliesLost => history.begins_round(step),
+            Links::SoleCandidate => self.space.limits.has_majorities && history.begins_round(step),
             Links::Alone => self.network.side != Members::one(member),
             // In a group of three, the pair would be a majority.
             Links::InPair => self.space.members > 3,
@@ -167,28 +184,35 @@ impl Plan {
             plan.schedule.extend(self.network.until(self.phase_end()));
             plan.network = Network::WHOLE;
         }
-        let crash = |member| fault(at + TICK, Disruption::Crash { member, steps: 0, after: TICK });
-        let hold = |Batch { from, first, last }| {
-            let (to, lasts) = (Members::one(member), last.since(first) + TICK);
-            fault(first, Disruption::Hold { from, to, lasts, until: at + TICK })
+        let crash = |at, member| fault(at + TICK, Disruption::Crash { member, steps: 0, after: TICK });
+        let hold = |Batch { from, to, first, last }| {
+            fault(first, Disruption::Hold { from, to, lasts: last.since(first) + TICK, until: at + TICK })
         };
         match aim.event {
             Event::Nothing => {}
             // The call may handle a request of the same millisecond, so the crash must be armed before that.
-            Event::CrashIn(gap) => plan.schedule.insert(0, fault(at, crash_in(history, step, gap))),
-            Event::CrashAfter => plan.schedule.push(crash(member)),
-            Event::PowerFailure => plan.schedule.extend(self.faulty.among(self.space.members).map(crash)),
+            Event::CrashIn(gap) => {
+                plan.schedule.insert(0, fault(at, crash_in(history, step, gap)));
+                plan.has_lost_save |= gap.is_exposed;
+            }
+            Event::CrashAfter => plan.schedule.push(crash(at, member)),
+            Event::PowerFailure => {
+                plan.schedule.extend(self.faulty.among(self.space.members).map(|member| crash(at, member)))
+            }
             Event::Late(old) => {
                 plan.schedule.push(hold(history.batch(step, old, self.space.limits.max_delay, rng)?));
             }
             Event::Backlog(shape) => {
                 plan.schedule.push(hold(history.backlog(step, shape, self.holdable(at), rng)?));
             }
-            Event::NextRequest => {
+            Event::NextRequest | Event::NextRequestAndCrash => {
                 let (index, _) =
                     plan.requests().filter(|(_, time)| *time > at).min_by_key(|(_, time)| *time)?;
                 let next = plan.schedule.remove(index);
                 plan.add_request(member, next.request()?)?;
+                if matches!(aim.event, Event::NextRequestAndCrash) {
+                    plan.schedule.push(crash(at + TICK, member));
+                }
             }
             Event::LastRequest => {
                 let (index, _) =
@@ -198,7 +222,8 @@ impl Plan {
             }
         }
         plan.relink(aim.links, member, &history.peers(step), rng);
-        plan.advance_requests(at + RESTARTED, rng);
+        let delay = if matches!(aim.event, Event::NextRequestAndCrash) { TICK } else { Millis::ZERO };
+        plan.advance_requests(at + delay + RESTARTED, rng);
         Some(plan)
     }
 
@@ -213,6 +238,22 @@ impl Plan {
         self.schedule.push(Timed { at: self.since + TICK, act: Act::Request(member, request.clone()) });
         sort_by_time(&mut self.schedule);
         (self.space.permits)(&self.schedule).then_some(())
+    }
+
+    /// This plan with a crash before a late save, for each of a few calls that have one. The rarest sites come
+    /// first. A send before its save may do harm in only one of a site's calls, and the search picks at random.
+    pub(super) fn with_exposed_crashes(&self, history: &History, rng: &mut Rng) -> Vec<Plan> {
+        let mut sites = history.sites(Millis::ZERO..self.window(Stage::Later).end);
+        sites.sort_by_key(|site| site.steps.len());
+        let steps = sites.iter().flat_map(|site| &site.steps).copied();
+        steps
+            .filter(|step| self.faulty.has(history.member(*step)))
+            .filter_map(|step| {
+                let gap = history.gaps(step).into_iter().rfind(|gap| gap.is_exposed)?;
+                self.with(Aim { event: Event::CrashIn(gap), links: Links::Unchanged }, history, step, rng)
+            })
+            .take(EXPOSED_CRASHES)
+            .collect()
     }
 
     /// This plan with a member paused for a phase, right after it has begun a decisive round. The replies are
@@ -236,6 +277,11 @@ impl Plan {
             Links::RepliesLost => {
                 let replies = cut(Members::ALL, one, false).lasting(ROUND);
                 return self.schedule.push(fault(self.since + TICK, replies));
+            }
+            Links::SoleCandidate => {
+                self.relink(Links::Healed, member, peers, rng);
+                self.relink(Links::RepliesLost, member, peers, rng);
+                return self.network.faults.push((self.since + TICK, cut(one.others(), one.others(), true)));
             }
             Links::OneCut => {
                 let link = rng.pick(peers).map(|peer| (self.since, cut(one, Members::one(*peer), true)));
