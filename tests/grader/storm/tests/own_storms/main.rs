@@ -117,10 +117,10 @@ storm!(lossless_failover, starter_9, solution_9, breaks "No ticket is sold twice
 // Together, these have every kind of storm, and every step that shrinking leaves in one.
 storm!(random_1, starter_1, solution_1, seed 13);
 storm!(long_1, starter_1, solution_1, seed 1_500_000);
-storm!(aimed_1, starter_1, solution_1, seed 2_000_016);
-storm!(aimed_2, starter_2, solution_2, seed 2_000_089);
+storm!(aimed_1, starter_1, solution_1, seed 2_000_001);
+storm!(aimed_2, starter_2, solution_2, seed 2_000_011);
 storm!(random_3, starter_3, solution_3, seed 3);
-storm!(aimed_3, starter_3, solution_3, seed 2_000_040);
+storm!(aimed_3, starter_3, solution_3, seed 2_000_038);
 storm!(aimed_4, starter_4, solution_4, seed 2_000_001);
 storm!(random_5, starter_5, solution_5, seed 3);
 storm!(targeted_5, starter_5, solution_5, seed 1_000_001);
