@@ -342,7 +342,8 @@ impl CatchUpWorld {
     fn promote(&mut self, member: Id, context: &mut Context<Request>) {
         self.master = member;
         self.end_term();
-        self.committed.clone_from(&self.shown[member]);
+        // A crash has erased the last report of a silent node, which may have saved another list since.
+        self.committed = if self.is_silent[member] { Vec::new() } else { self.shown[member].clone() };
         // A node that forgets its promotion loses data only if it synchronises with its former master before
         // the operator corrects either of them. With independent delays, that would hardly ever happen.
         let was_short = context.now.since(self.promoted_at) < SHORT_TERM;

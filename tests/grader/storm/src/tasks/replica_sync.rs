@@ -6,7 +6,7 @@ use design::replica_sync::{Data, MASTER, REPLICA, ReplicaSync, Request, Value};
 
 use crate::cost::{Evidence, Measured, Span};
 use crate::disruption::sort_by_time;
-use crate::targeted::{harden, isolate};
+use crate::targeted::{fault, harden, isolate};
 use crate::{
     Act, Context, Disruption, DisruptionMix, Figure, Judged, Limits, Lost, Members, Meter, Small, Timed,
     World,
@@ -129,7 +129,17 @@ impl World for ReplicaSyncWorld {
             schedule.insert(at, isolate(REPLICA, FILLED, Self::STORM));
             return schedule;
         }
-        harden(schedule, REPLICA..REPLICA + 1, Self::STORM, rng)
+        let mut schedule = harden(schedule, REPLICA..REPLICA + 1, Self::STORM, rng);
+        if rng.chance(30) {
+            // The replica restarts, and then receives copies of the oldest messages.
+            let at = Millis(rng.between(Self::STORM.0 / 2, Self::STORM.since(FILLED).0));
+            let (from, to) = (Members::one(MASTER), Members::one(REPLICA));
+            let copies = Disruption::Hold { from, to, lasts: FILLED, until: at + Millis(2) };
+            schedule.insert(0, fault(Millis::ZERO, copies));
+            schedule.push(fault(at, Disruption::Crash { member: REPLICA, steps: 0, after: Millis(1) }));
+            sort_by_time(&mut schedule);
+        }
+        schedule
     }
 
     /// The replica is cut off to the end and misses a few writes, or nearly as long and misses many.
