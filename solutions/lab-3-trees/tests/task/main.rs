@@ -5,6 +5,7 @@
 mod starter;
 
 mod mistakes;
+mod planted;
 mod two_trees;
 
 use design::launch;
@@ -22,12 +23,11 @@ fn each_faulty_design_fails_the_expected_criterion() {
     let gap = "comes before that and is missing";
     loses::<ThirtyReplicasWorld>("what is missing is passed over", launch::<Wrong<GAPS>>, Safe, gap);
     loses::<ThirtyReplicasWorld>(
-        "the place is saved, and the copy is not",
-        launch::<Wrong<PLACE_SAVED>>,
-        Safe,
-        gap,
+        "nothing is done",
+        launch::<Wrong<IDLE>>,
+        Live,
+        "the master has not added it",
     );
-    loses::<ThirtyReplicasWorld>("nothing is done", launch::<Wrong<IDLE>>, Safe, "no node sends anything");
     loses::<ThirtyReplicasWorld>(
         "the master passes over what clients write",
         launch::<Wrong<DEAF>>,
@@ -81,6 +81,17 @@ fn the_master_is_judged_by_what_the_clients_wrote() {
 }
 
 #[test]
+fn a_report_from_before_a_crash_does_not_count() {
+    let again = "must report every write again after a restart";
+    loses::<ThirtyReplicasWorld>(
+        "the offset is saved, and the copy is not",
+        launch::<Wrong<OFFSET_SAVED>>,
+        Safe,
+        again,
+    );
+}
+
+#[test]
 fn long_storms_find_designs_that_forget_or_run_out() {
     let soon = "soon has everything";
     loses_when_long::<ThirtyReplicasWorld>(
@@ -113,7 +124,7 @@ fn aimed_faults_find_bugs_that_the_other_storms_miss() {
         "a gap is filled only when the parent is silent",
         launch::<Wrong<WAITS_FOR_SILENCE>>,
         Live,
-        "while clients keep writing\nNew { first: 33",
+        "while clients keep writing\nNew { first: 32",
     );
 }
 
