@@ -5,8 +5,12 @@
 //! `io.report(Master::Up)`. Master and sentinels run the same code: test for `io.me() == MASTER`.
 //!
 //! **The promise.** When the master dies, all sentinels report it within five seconds. A slow master is not
-//! reported. Reporting a paused master, up to three seconds after it resumes, is a false alarm and counts as
-//! a cost. Any other report of a running master as dead breaks the promise.
+//! reported.
+//!
+//! - *Safe*: no sentinel reports a running master as dead. Reporting a paused master, up to three seconds
+//!   after it resumes, is only a false alarm, which counts as a cost.
+//! - *Live*: a false alarm is withdrawn once the faults have stopped, and every running sentinel reports a
+//!   real death in time. A crash erases a sentinel's report, so it must report again after a restart.
 //!
 //! One message in ten is always lost. The master can pause, and its messages can be up to 1.2 s late. At most
 //! two sentinels have faults: they pause or crash, or their links are cut or add up to 0.9 s of delay.
@@ -25,11 +29,13 @@ use serde::{Deserialize, Serialize};
 // <exercise 4.10>
 use std::collections::BTreeSet;
 
-/// The master sends heartbeats. A sentinel that stops receiving them tells the others, and reports the master
-/// as dead when a majority agrees.
+/// The master sends heartbeats. A sentinel that stops receiving them sends failure reports to the others, and
+/// declares the master dead when a majority agrees.
 pub struct Process {
-    /// While this sentinel suspects the master: the others that have agreed in the current round.
-    agree: Option<BTreeSet<Id>>,
+    /// The other sentinels whose failure reports have arrived in the current round. `None` while this
+    /// sentinel is not counting them.
+    reporters: Option<BTreeSet<Id>>,
+    /// What this sentinel has last passed to `io.report`.
     reported: Master,
     /// When this sentinel's alarm should fire.
     due: Millis,
@@ -37,17 +43,17 @@ pub struct Process {
 
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Message {
-    /// The master's heartbeat.
-    Beat,
+    /// From the master: it is alive.
+    Heartbeat,
     /// From a sentinel: the master's heartbeats have stopped.
-    Missed,
+    FailureReport,
 }
 
-const BEAT: Millis = Millis(1000);
+const HEARTBEAT_INTERVAL: Millis = Millis(1000);
 /// A longer timeout mistakes fewer pauses for a crash, but must leave time to agree within five seconds.
-const SILENCE: Millis = Millis(4300);
-/// Messages can be lost, so a sentinel repeats `Missed` at this interval.
-const RESEND: Millis = Millis(100);
+const TIMEOUT: Millis = Millis(4300);
+/// Messages can be lost, so a sentinel repeats its failure report in rounds of this length.
+const ROUND: Millis = Millis(100);
 /// If an alarm is later than this, the sentinel itself has been paused.
 const MAX_LATENESS: Millis = Millis(500);
 
@@ -57,31 +63,32 @@ impl Member for Process {
     type Disk = ();
 
     fn start(_disk: Option<()>, io: &mut Io<Self>) -> Self {
-        io.alarm(if io.me() == MASTER { BEAT } else { SILENCE });
-        Process { agree: None, reported: Master::Up, due: io.now() + SILENCE }
+        io.alarm(if io.me() == MASTER { HEARTBEAT_INTERVAL } else { TIMEOUT });
+        Process { reporters: None, reported: Master::Up, due: io.now() + TIMEOUT }
     }
 
     fn message(&mut self, from: Id, message: Message, io: &mut Io<Self>) {
         match message {
-            Message::Beat => {
-                self.agree = None;
+            Message::Heartbeat => {
+                self.reporters = None;
                 self.report(Master::Up, io);
-                self.set_alarm(SILENCE, io);
+                self.set_alarm(TIMEOUT, io);
             }
-            // `Missed` counts for one round only, because an older one may be about an earlier outage.
-            Message::Missed => {
-                if let Some(agree) = &mut self.agree {
-                    agree.insert(from);
+            // A failure report counts for one round only, because an older one may be about an earlier
+            // outage.
+            Message::FailureReport => {
+                if let Some(reporters) = &mut self.reporters {
+                    reporters.insert(from);
                 }
             }
         }
     }
 
-    /// On the master, a heartbeat is due. On a sentinel, the master has timed out, and a round is over.
+    /// On the master, a heartbeat is due. On a sentinel, the master has timed out, or a round is over.
     fn alarm(&mut self, io: &mut Io<Self>) {
         if io.me() == MASTER {
-            io.others().for_each(|sentinel| io.send(sentinel, Message::Beat));
-            return io.alarm(BEAT);
+            io.others().for_each(|sentinel| io.send(sentinel, Message::Heartbeat));
+            return io.alarm(HEARTBEAT_INTERVAL);
         }
 
         // One sentinel may only have lost its own link, so it needs a majority. The master is not counted.
@@ -89,26 +96,28 @@ impl Member for Process {
         if io.now().since(self.due) > MAX_LATENESS {
             // Messages that were queued during the pause look new. As in TILT, wait until they are gone:
             // count neither this round nor the next.
-            self.agree = None;
+            self.reporters = None;
         } else {
-            let last_round = self.agree.replace(BTreeSet::new());
+            let last_round = self.reporters.replace(BTreeSet::new());
             let has_majority = last_round.is_some_and(|others| others.len() + 1 >= majority);
             if has_majority {
                 self.report(Master::Down, io);
             }
         }
 
-        io.others().filter(|other| *other != MASTER).for_each(|other| io.send(other, Message::Missed));
-        self.set_alarm(RESEND, io);
+        io.others().filter(|id| *id != MASTER).for_each(|id| io.send(id, Message::FailureReport));
+        self.set_alarm(ROUND, io);
     }
 }
 
 impl Process {
+    /// Sets the alarm, and remembers when it is due, so that a late alarm reveals a pause.
     fn set_alarm(&mut self, after: Millis, io: &mut Io<Self>) {
         self.due = io.now() + after;
         io.alarm(after);
     }
 
+    /// Reports the master's state if it has changed.
     fn report(&mut self, master: Master, io: &mut Io<Self>) {
         if self.reported != master {
             self.reported = master;

@@ -6,6 +6,11 @@
 //! **The promise.** There are never two leaders in one epoch. When the leader dies, the others soon agree on
 //! a new leader, in a new epoch.
 //!
+//! - *Safe*: no two reports name different leaders for the same epoch.
+//! - *Live*: soon after the faults have stopped, and again after the leader has died, all running members
+//!   report the same running leader. Its epoch is the greatest that they have reported. A crash erases a
+//!   member's report, so it must report the leader again after a restart.
+//!
 //! You design the protocol: the messages, the state, and what is saved to disk when.
 //!
 //! A process uses [`Io`]: `io.send(to, message)`, `io.alarm(after)` (which replaces any earlier alarm),
@@ -37,8 +42,10 @@ pub struct Ballot {
 
 enum Role {
     Follower,
-    /// Which members have voted for this candidate. A duplicated vote counts once.
-    Candidate(Vec<bool>),
+    Candidate {
+        /// For each member, whether it has voted for this candidate. So a duplicated vote counts once.
+        votes: Vec<bool>,
+    },
     Leader,
 }
 
@@ -46,15 +53,14 @@ enum Role {
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Message {
     /// A candidate requests a vote.
-    Stand(u64),
+    RequestVote { epoch: u64 },
     /// A member grants its vote.
-    Vote(u64),
-    /// The leader's heartbeat.
-    Lead(u64),
+    Vote { epoch: u64 },
+    /// The leader announces that it has won, and later that it is still alive.
+    Heartbeat { epoch: u64 },
 }
 
-/// The leader's heartbeat interval.
-const BEAT: Millis = Millis(200);
+const HEARTBEAT_INTERVAL: Millis = Millis(200);
 
 impl Member for Process {
     type Task = OneLeader;
@@ -63,12 +69,13 @@ impl Member for Process {
 
     fn start(disk: Option<Ballot>, io: &mut Io<Self>) -> Self {
         let mut process = Process { disk: disk.unwrap_or_default(), role: Role::Follower, leader: None };
-        process.wait(io);
+        process.reset_election_timer(io);
         process
     }
 
     fn message(&mut self, from: Id, message: Message, io: &mut Io<Self>) {
-        let (Message::Stand(epoch) | Message::Vote(epoch) | Message::Lead(epoch)) = message;
+        let (Message::RequestVote { epoch } | Message::Vote { epoch } | Message::Heartbeat { epoch }) =
+            message;
 
         // A late vote must not count in a newer election, and a newer epoch ends any role in the old one.
         if epoch < self.disk.epoch {
@@ -82,17 +89,17 @@ impl Member for Process {
 
         match message {
             // Any two majorities share a member, so one vote per epoch allows only one leader.
-            Message::Stand(_) if self.disk.vote.is_none_or(|vote| vote == from) => {
+            Message::RequestVote { .. } if self.disk.vote.is_none_or(|vote| vote == from) => {
                 self.disk.vote = Some(from);
                 // Save before sending, so that a crash in between only loses a vote. In the opposite order,
                 // this member could vote twice.
                 io.save(&self.disk);
-                io.send(from, Message::Vote(epoch));
-                self.wait(io);
+                io.send(from, Message::Vote { epoch });
+                self.reset_election_timer(io);
             }
-            Message::Stand(_) => {}
-            Message::Vote(_) => {
-                let Role::Candidate(votes) = &mut self.role else { return };
+            Message::RequestVote { .. } => {}
+            Message::Vote { .. } => {
+                let Role::Candidate { votes } = &mut self.role else { return };
                 votes[from] = true;
 
                 let count = votes.iter().filter(|has_voted| **has_voted).count();
@@ -104,37 +111,41 @@ impl Member for Process {
                     self.alarm(io);
                 }
             }
-            Message::Lead(_) => {
+            Message::Heartbeat { .. } => {
                 self.follow(from, io);
-                self.wait(io);
+                self.reset_election_timer(io);
             }
         }
     }
 
+    /// On the leader, a heartbeat is due. On any other member, the election timeout has expired.
     fn alarm(&mut self, io: &mut Io<Self>) {
         if let Role::Leader = self.role {
-            io.others().for_each(|other| io.send(other, Message::Lead(self.disk.epoch)));
-            return io.alarm(BEAT);
+            io.others().for_each(|other| io.send(other, Message::Heartbeat { epoch: self.disk.epoch }));
+            return io.alarm(HEARTBEAT_INTERVAL);
         }
 
         // This member may have used its vote in the current epoch, so an election needs a new one.
         self.disk = Ballot { epoch: self.disk.epoch + 1, vote: Some(io.me()) };
-        self.role = Role::Candidate((0..io.members()).map(|member| member == io.me()).collect());
+        let votes = (0..io.members()).map(|member| member == io.me()).collect();
+        self.role = Role::Candidate { votes };
         self.leader = None;
 
         io.save(&self.disk);
-        io.others().for_each(|other| io.send(other, Message::Stand(self.disk.epoch)));
-        self.wait(io);
+        io.others().for_each(|other| io.send(other, Message::RequestVote { epoch: self.disk.epoch }));
+        self.reset_election_timer(io);
     }
 }
 
 impl Process {
-    /// Resets the election timeout: three heartbeats plus random jitter, so that split votes are rare.
-    fn wait(&mut self, io: &mut Io<Self>) {
-        let jitter = io.random(0..3 * BEAT.0);
-        io.alarm(Millis(3 * BEAT.0 + jitter));
+    /// The election timeout lasts three heartbeats, so that a single lost one causes no election. The random
+    /// jitter makes split votes rare.
+    fn reset_election_timer(&mut self, io: &mut Io<Self>) {
+        let jitter = io.random(0..3 * HEARTBEAT_INTERVAL.0);
+        io.alarm(Millis(3 * HEARTBEAT_INTERVAL.0 + jitter));
     }
 
+    /// Accepts the leader of the current epoch, and reports it if it is new to this process.
     fn follow(&mut self, leader: Id, io: &mut Io<Self>) {
         if self.leader.replace(leader) != Some(leader) {
             io.report(Leader { epoch: self.disk.epoch, id: leader });

@@ -2,7 +2,7 @@ use design::minimal_movement::{KEYS, MinimalMovement, Server, hash};
 use design::{Id, Io, Member};
 
 // <exercise 6.10>
-/// The remainder decides: with five servers, each has every fifth key.
+/// Modulo hashing: the key's hash, modulo the number of servers, is an index into the list.
 pub struct Process;
 
 impl Member for Process {
@@ -15,8 +15,8 @@ impl Member for Process {
     }
 
     fn request(&mut self, servers: Vec<Server>, io: &mut Io<Self>) {
-        let place = |key| servers[hash(key) as usize % servers.len()].id;
-        io.report((0..KEYS).map(place).collect());
+        let owner = |key| servers[hash(key) as usize % servers.len()].id;
+        io.report((0..KEYS).map(owner).collect());
     }
 
     fn message(&mut self, _from: Id, _message: (), _io: &mut Io<Self>) {}

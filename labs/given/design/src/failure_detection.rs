@@ -11,7 +11,8 @@ pub enum FailureDetection {}
 /// This member is the master. All others are sentinels.
 pub const MASTER: Id = 0;
 
-/// A sentinel's current view of the master. It is `Up` before the first report, and after a crash.
+/// A sentinel's current view of the master. It is `Up` before the first report. A crash resets it to `Up`,
+/// so a sentinel that restarts must report `Down` again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Master {
     /// The master is alive, even if slow.

@@ -55,8 +55,9 @@ pub fn hash(number: u64) -> u64 {
 }
 
 impl Task for MinimalMovement {
-    /// The current servers, in no particular order.
+    /// The current servers, in no particular order. They may be the same as in the last request.
     type Request = Vec<Server>;
-    /// Where this member sends each key from now on.
+    /// Where this client sends each key from now on. A crash erases the report, so a client that restarts
+    /// must report again.
     type Report = KeyPlacement;
 }

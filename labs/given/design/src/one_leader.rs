@@ -8,7 +8,8 @@ use crate::{Id, Task};
 #[derive(Debug)]
 pub enum OneLeader {}
 
-/// The leader of an epoch, as far as the reporting member knows. A member may name itself.
+/// The leader of an epoch, as far as the reporting member knows. A member may name itself. A crash erases
+/// the report, so a member that restarts must report the leader again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Leader {
     /// The epoch. The leader of the greatest epoch is the current leader.

@@ -5,6 +5,7 @@
 mod starter;
 
 mod mistakes;
+mod planted;
 mod polls;
 mod redis;
 mod witness;
@@ -34,7 +35,7 @@ fn each_faulty_design_fails_the_expected_criterion() {
     loses::<FailureDetectionWorld>(
         "once dead, always dead",
         launch::<Wrong<NO_WAY_BACK>>,
-        Safe,
+        Live,
         "still says",
     );
     loses::<FailureDetectionWorld>(
@@ -50,9 +51,14 @@ fn each_faulty_design_fails_the_expected_criterion() {
         "its pause ended\nVote { poll: 38486, down: true }",
     );
     let unnoticed = "no sentinel has noticed";
-    loses::<FailureDetectionWorld>("all five must agree", launch::<Wrong<ALL_MUST_AGREE>>, Safe, unnoticed);
-    loses::<FailureDetectionWorld>("six seconds of patience", launch::<Wrong<LAZY>>, Live, "are allowed");
-    loses::<FailureDetectionWorld>("a complaint is sent once", launch::<Wrong<SAID_ONCE>>, Safe, unnoticed);
+    loses::<FailureDetectionWorld>("all five must agree", launch::<Wrong<ALL_MUST_AGREE>>, Live, unnoticed);
+    loses::<FailureDetectionWorld>("the timeout is six seconds", launch::<Wrong<LAZY>>, Live, "are allowed");
+    loses::<FailureDetectionWorld>(
+        "a failure report is sent once",
+        launch::<Wrong<SAID_ONCE>>,
+        Live,
+        unnoticed,
+    );
     loses::<FailureDetectionWorld>(
         "the timeout is short",
         launch::<Wrong<JUMPY>>,
@@ -103,8 +109,8 @@ fn long_storms_find_designs_that_forget_or_run_out() {
     loses_when_long::<FailureDetectionWorld>(
         "the backoff has no limit",
         launch::<Wrong<UNLIMITED_BACKOFF>>,
-        Safe,
-        running,
+        Live,
+        "still says",
     );
 }
 

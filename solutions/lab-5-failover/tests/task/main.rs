@@ -6,6 +6,7 @@ mod starter;
 
 mod first_alive;
 mod mistakes;
+mod planted;
 mod redis;
 mod ring;
 mod staggered;
@@ -83,7 +84,7 @@ fn aimed_faults_find_bugs_that_the_other_storms_miss() {
 
 #[test]
 fn a_new_leader_needs_a_greater_epoch() {
-    let new = "A new leader has a new epoch, greater than the earlier ones.\nreports Leader";
+    let new = "The members soon settle on the leader of the greatest epoch.\nreports Leader";
     loses::<OneLeaderWorld>("the epoch is the leader's ID", launch::<first_alive::Process>, Live, new);
     loses::<OneLeaderWorld>("the epochs count down", launch::<Wrong<COUNTS_DOWN>>, Live, new);
 }

@@ -6,6 +6,7 @@ mod starter;
 
 mod ketama;
 mod mistakes;
+mod planted;
 mod ring;
 mod table;
 
@@ -18,32 +19,31 @@ use storm::tasks::minimal_movement::MinimalMovementWorld;
 
 #[test]
 fn each_faulty_design_fails_the_expected_criterion() {
-    let two = "the clients disagree on";
-    loses::<MinimalMovementWorld>("the starter", launch::<starter::Process>, Safe, two);
+    let (two, share) = ("the clients disagree on", "so its share is");
+    loses::<MinimalMovementWorld>("the starter", launch::<starter::Process>, Safe, share);
     loses::<MinimalMovementWorld>(
         "each client goes on from what it remembers",
         launch::<Wrong<REMEMBERS>>,
-        Safe,
+        Live,
         two,
     );
-    loses::<MinimalMovementWorld>("each client draws lots", launch::<Wrong<DRAWS>>, Safe, two);
-    let share = "so its share is";
-    loses::<MinimalMovementWorld>("sizes do not count", launch::<Wrong<ALL_EQUAL>>, Live, share);
+    loses::<MinimalMovementWorld>("each client draws lots", launch::<Wrong<DRAWS>>, Live, two);
+    loses::<MinimalMovementWorld>("sizes do not count", launch::<Wrong<ALL_EQUAL>>, Safe, share);
     loses::<MinimalMovementWorld>(
         "key and server are not mixed well",
         launch::<Wrong<HALF_MIXED>>,
-        Live,
+        Safe,
         share,
     );
-    loses::<MinimalMovementWorld>("a ring with few points", launch::<Wrong<FEW_POINTS>>, Live, share);
+    loses::<MinimalMovementWorld>("a ring with few points", launch::<Wrong<FEW_POINTS>>, Safe, share);
     loses::<MinimalMovementWorld>(
         "the smallest servers get no keys",
         launch::<Wrong<SMALL_UNUSED>>,
         Live,
-        "at least a quarter",
+        "a quarter of its share",
     );
     let between = "moved between servers that were there before and after";
-    loses::<MinimalMovementWorld>("the remainder decides", launch::<Wrong<REMAINDER>>, Lean, between);
+    loses::<MinimalMovementWorld>("modulo hashing", launch::<Wrong<REMAINDER>>, Lean, between);
     loses::<MinimalMovementWorld>(
         "how many points a server has depends on the others",
         launch::<ketama::Process>,
@@ -57,7 +57,7 @@ fn targeted_faults_find_bugs_that_random_faults_miss() {
     loses_when_targeted::<MinimalMovementWorld>(
         "a very short list is ignored",
         launch::<Wrong<SHORT_LIST_IGNORED>>,
-        Safe,
+        Live,
         "that server exists",
     );
 }
@@ -67,7 +67,7 @@ fn long_storms_find_designs_that_forget_or_run_out() {
     loses_when_long::<MinimalMovementWorld>(
         "a server's ID has six bits",
         launch::<Wrong<SMALL_IDS>>,
-        Safe,
+        Live,
         "which does not exist",
     );
 }

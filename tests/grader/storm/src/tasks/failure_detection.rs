@@ -18,6 +18,8 @@ type Nothing = <FailureDetection as Task>::Request;
 pub struct FailureDetectionWorld {
     /// Which members report the master as dead.
     down: [bool; FailureDetectionWorld::MEMBERS],
+    /// Which members had reported the master as dead when they crashed, and have not reported since.
+    is_report_erased: [bool; FailureDetectionWorld::MEMBERS],
     false_alarms: u64,
     /// The span from the start of the master's pause to the last false alarm, and the end of that pause.
     false_alarm: (Span, Millis),
@@ -150,6 +152,7 @@ impl World for FailureDetectionWorld {
     fn reported(&mut self, by: Id, master: Master, context: &mut Context<Nothing>) -> Result<(), Lost> {
         let was_quiet = !self.down.contains(&true);
         self.down[by] = master == Master::Down;
+        self.is_report_erased[by] = false;
         if !context.up[MASTER] {
             if self.unaware(context).is_empty() {
                 self.noticed = Some((context.now, by));
@@ -162,7 +165,7 @@ impl World for FailureDetectionWorld {
         }
         let back = context.still[MASTER];
         if back == Millis::ZERO || context.now.since(back) > GRACE {
-            return Err(false_report(by, "says", context));
+            return Err(false_report(by, context));
         }
         if was_quiet {
             self.false_alarms += 1;
@@ -173,6 +176,7 @@ impl World for FailureDetectionWorld {
     }
 
     fn crashed(&mut self, member: Id, _: &mut Context<Nothing>) {
+        self.is_report_erased[member] |= self.down[member];
         self.down[member] = false;
     }
 
@@ -188,7 +192,7 @@ impl World for FailureDetectionWorld {
         }
         self.messages = context.meter.messages - self.messages;
         if let Some(sentinel) = self.down.iter().position(|down| *down) {
-            return Err(false_report(sentinel, "still says", context));
+            return Err(not_withdrawn(sentinel, context));
         }
         self.killed_at = Some(context.now);
         let [first, second] = pick_two(&mut context.rng);
@@ -220,19 +224,26 @@ impl World for FailureDetectionWorld {
         }
         let waited = context.now.since(killed);
         let unaware = self.unaware(context);
-        let lost = if unaware.len() == context.up.iter().filter(|up| **up).count() {
+        let (rule, mut seen) = if unaware.len() == context.up.iter().filter(|up| **up).count() {
             let names: Vec<String> = unaware.iter().map(|sentinel| Self::name(*sentinel)).collect();
             let seen = format!(
                 "{waited} after the master's death, no sentinel has noticed it; still running: {}",
                 names.join(", ")
             );
-            Lost::safe("A dead master is noticed.", seen)
+            ("A dead master is noticed.", seen)
         } else {
             let seen =
                 format!("{waited} after the master's death, {} has not noticed it", Self::name(unaware[0]));
-            Lost::live(in_time, seen)
+            (in_time, seen)
         };
-        Err(lost.about([unaware[0]]))
+        if self.is_report_erased[unaware[0]] {
+            seen += &format!(
+                "\n{} reported `Down` before it crashed, but not since\n\
+                 a crash erases a report, so it must be repeated after the restart",
+                Self::name(unaware[0])
+            );
+        }
+        Err(Lost::live(rule, seen).about([unaware[0]]))
     }
 
     fn figures(&self, _: &Meter) -> Vec<u64> {
@@ -265,7 +276,8 @@ impl FailureDetectionWorld {
     }
 }
 
-fn false_report(by: Id, verb: &str, context: &Context<Nothing>) -> Lost {
+/// A sentinel has reported a master that is running, and has not just resumed from a pause.
+fn false_report(by: Id, context: &Context<Nothing>) -> Lost {
     let pause = match context.still[MASTER] {
         Millis::ZERO => " and has never paused".into(),
         back => format!(
@@ -273,11 +285,17 @@ fn false_report(by: Id, verb: &str, context: &Context<Nothing>) -> Lost {
             context.now.since(back)
         ),
     };
-    let seen = format!(
-        "{} {verb} that the master is dead, but it is running{pause}",
-        FailureDetectionWorld::name(by)
-    );
+    let name = FailureDetectionWorld::name(by);
+    let seen = format!("{name} says that the master is dead, but it is running{pause}");
     Lost::safe("No sentinel reports a running master as dead.", seen).about([by])
+}
+
+/// A false alarm still stands long after the pause. The report was allowed when it was made, and what is
+/// missing is a later step, so this is a failure of liveness.
+fn not_withdrawn(by: Id, context: &Context<Nothing>) -> Lost {
+    let (name, ago) = (FailureDetectionWorld::name(by), context.now.since(context.still[MASTER]));
+    let seen = format!("{name} still says that the master is dead, but its pause ended {ago} ago");
+    Lost::live("Once the faults have stopped, a false alarm is soon withdrawn.", seen).about([by])
 }
 
 /// While the master is paused, each sentinel of the pair reaches only a third one. Well after the pause, they

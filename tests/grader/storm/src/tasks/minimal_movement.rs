@@ -1,5 +1,7 @@
 //! Task 6: servers of different sizes join and leave, and each has its share of the keys.
 
+use std::collections::BTreeMap;
+
 use core_types::{Millis, Rng};
 use design::Id;
 use design::minimal_movement::{KEYS, KeyPlacement, MinimalMovement, Server};
@@ -12,12 +14,19 @@ use crate::{
 };
 
 /// Clients that learn of changes at different times. After the storm, they must agree after each change.
+///
+/// Their reports are checked only when a change has had time to settle, because a design may move its keys
+/// in several steps.
 #[derive(Default)]
 pub struct MinimalMovementWorld {
     /// Each client's mapping of keys to servers.
     places: [Option<KeyPlacement>; MinimalMovementWorld::MEMBERS],
     /// The number of each client's last report.
     last_report: [usize; MinimalMovementWorld::MEMBERS],
+    /// Which clients have reported and then crashed, and have not reported since.
+    is_report_erased: [bool; MinimalMovementWorld::MEMBERS],
+    /// Each server's greatest share in any list that a client has received.
+    max_share: BTreeMap<u64, u64>,
     pool: Pool,
     /// The settled state after each change.
     quiet: Vec<Quiet>,
@@ -49,7 +58,9 @@ const LONG_CHANGES: u64 = 150;
 /// The sizes of the servers, in gigabytes.
 const SIZES: [u64; 8] = [2, 8, 4, 6, 2, 8, 3, 5];
 
-const SAME: &str = "After the faults, all clients send a key to the same server, and that server exists.";
+const NO_OVERLOAD: &str = "No client overloads a server with more than twice its share of the keys.";
+const SAME: &str = "Soon after a change, all clients send a key to the same server, and that server exists.";
+const BALANCED: &str = "Soon after a change, each server has between a quarter of its share and twice that.";
 
 impl Judged for MinimalMovement {
     type World = MinimalMovementWorld;
@@ -136,15 +147,32 @@ impl World for MinimalMovementWorld {
         storm
     }
 
+    /// Two or three lists, of which one may repeat the one before. Either client may miss any of them.
     fn small(rng: &mut Rng) -> Small<Vec<Server>> {
-        let mut schedule = Self::schedule(rng);
-        schedule.retain(|timed| matches!(timed.act, Act::Request(..)));
+        let mut schedule = Vec::new();
+        let mut pool = Pool::new(rng);
+        for round in 0..rng.between(2, 3) {
+            for client in 0..Self::MEMBERS {
+                if rng.chance(85) {
+                    let at = Millis(round * LATE + rng.between(1, LATE / 2));
+                    schedule.push(Timed { at, act: Act::Request(client, pool.list(rng)) });
+                }
+            }
+            if rng.chance(80) {
+                pool.change(rng);
+            }
+        }
         Small { schedule, faulty: Members::ALL }
     }
 
-    /// Follows the pool through a long storm, so that the changes after it go on from there.
+    /// Records the servers' shares. In a storm without costs it also follows the pool, so that the changes
+    /// after the storm can continue from there.
     fn asked(&mut self, _: Id, servers: &Vec<Server>, context: &mut Context<Vec<Server>>) {
-        if context.storm_end == Self::LONG_STORM && context.now < context.storm_end {
+        for server in servers {
+            let max_share = self.max_share.entry(server.id).or_default();
+            *max_share = share(servers, server.id).max(*max_share);
+        }
+        if context.is_targeted && context.now < context.storm_end {
             self.pool.known = servers.iter().map(|server| server.id).fold(self.pool.known, u64::max);
             self.pool.servers.clone_from(servers);
         }
@@ -158,16 +186,22 @@ impl World for MinimalMovementWorld {
     ) -> Result<(), Lost> {
         self.places[by] = Some(places);
         self.last_report[by] = context.reports;
+        self.is_report_erased[by] = false;
         Ok(())
     }
 
     fn crashed(&mut self, member: Id, _: &mut Context<Vec<Server>>) {
+        self.is_report_erased[member] |= self.places[member].is_some();
         self.places[member] = None;
     }
 
     fn calm(&mut self, context: &mut Context<Vec<Server>>) {
         self.calm_at = context.now;
-        if self.pool.servers.is_empty() {
+        // A new list makes any design start afresh, which hides what it has lost in the storm. So the clients
+        // often get the storm's last list again.
+        let repeats_list =
+            context.storm_end == Self::LONG_STORM || context.is_targeted && context.rng.chance(60);
+        if self.pool.servers.is_empty() || !repeats_list {
             self.pool = Pool::new(&mut context.rng);
             if context.is_targeted {
                 // Most servers leave at once, and the pool grows again from one or two.
@@ -184,8 +218,9 @@ impl World for MinimalMovementWorld {
             context.ask(client as Id, servers);
             return Ok(());
         }
+        self.check_overload()?;
         let quiet = Quiet { servers: self.pool.servers.clone(), places: self.agreed()? };
-        quiet.check_load()?;
+        quiet.check_balance()?;
         self.quiet.push(quiet);
         if self.quiet.len() <= CHANGES {
             self.pool.change(&mut context.rng);
@@ -230,12 +265,40 @@ impl MinimalMovementWorld {
         context.wake(QUIET, 0);
     }
 
+    /// Checks that no client sends a server more than twice the greatest share that it has ever had. The
+    /// current share would also blame a client that has not reacted to a change yet, which is a matter of
+    /// liveness.
+    fn check_overload(&self) -> Result<(), Lost> {
+        for (client, places) in self.places.iter().enumerate() {
+            let Some(places) = places else { continue };
+            for server in &self.pool.servers {
+                let keys = count_keys(places, server.id);
+                if self.max_share.get(&server.id).is_some_and(|share| keys > 2 * share) {
+                    let seen = format!(
+                        "{} sends {keys} of {KEYS} keys to {server:?}\n{}",
+                        Self::name(client),
+                        explain_share(&self.pool.servers, server.id)
+                    );
+                    let lost = Lost::safe(NO_OVERLOAD, seen).about([client]);
+                    return Err(lost.with_report(self.last_report[client]));
+                }
+            }
+        }
+        Ok(())
+    }
+
     /// Checks that all clients agree, and returns their mapping.
     fn agreed(&self) -> Result<KeyPlacement, Lost> {
         let mut all = Vec::new();
         for (client, places) in self.places.iter().enumerate() {
             let name = Self::name(client);
-            let lost = |seen: String| Lost::safe(SAME, seen).about([client]);
+            let lost = |seen: String| Lost::live(SAME, seen).about([client]);
+            if self.is_report_erased[client] {
+                return Err(lost(format!(
+                    "{name} reported where it sends the keys before it crashed, but not since\n\
+                     a crash erases a report, so it must be repeated after the restart"
+                )));
+            }
             let Some(KeyPlacement(places)) = places else {
                 return Err(lost(format!("{name} has not said where it sends the keys")));
             };
@@ -265,7 +328,7 @@ impl MinimalMovementWorld {
                     places[key],
                     differ.count()
                 );
-                let lost = Lost::safe(SAME, seen).about([0, client]);
+                let lost = Lost::live(SAME, seen).about([0, client]);
                 return Err(lost.with_report(self.last_report[0]).with_report(self.last_report[client]));
             }
         }
@@ -311,20 +374,33 @@ impl Pool {
     }
 }
 
-impl Quiet {
-    fn total(&self) -> u64 {
-        self.servers.iter().map(|server| server.size).sum()
-    }
+fn total_size(servers: &[Server]) -> u64 {
+    servers.iter().map(|server| server.size).sum()
+}
 
-    /// How many keys a server should have, or 0 if it is not in the pool.
+/// How many keys a server should have, or 0 if it is not among these.
+fn share(servers: &[Server], id: u64) -> u64 {
+    let server = servers.iter().find(|server| server.id == id);
+    server.map_or(0, |server| KEYS * server.size / total_size(servers))
+}
+
+fn explain_share(servers: &[Server], id: u64) -> String {
+    format!("all servers together have {} GB, so its share is {}", total_size(servers), share(servers, id))
+}
+
+/// How many keys a placement gives to a server.
+fn count_keys(places: &KeyPlacement, id: u64) -> u64 {
+    places.0.iter().filter(|owner| **owner == id).count() as u64
+}
+
+impl Quiet {
     fn share(&self, id: u64) -> u64 {
-        let server = self.servers.iter().find(|server| server.id == id);
-        server.map_or(0, |server| KEYS * server.size / self.total())
+        share(&self.servers, id)
     }
 
     /// How many keys a server has.
     fn has(&self, id: u64) -> u64 {
-        self.places.0.iter().filter(|owner| **owner == id).count() as u64
+        count_keys(&self.places, id)
     }
 
     /// The load of the fullest server, as a percentage of its share.
@@ -333,26 +409,14 @@ impl Quiet {
         loads.max().unwrap_or_default()
     }
 
-    fn check_load(&self) -> Result<(), Lost> {
+    /// Checks that the keys have moved to where the current shares require them.
+    fn check_balance(&self) -> Result<(), Lost> {
         let full = self.servers.iter().find(|server| self.has(server.id) > 2 * self.share(server.id));
         // The lower limit is wider, because a small server's share is only a few dozen keys.
         let idle = self.servers.iter().find(|server| 4 * self.has(server.id) < self.share(server.id));
-        let (server, rule) = match (full, idle) {
-            (Some(full), _) => {
-                (full, "Soon after a change, no server has more than twice its share of the keys.")
-            }
-            (_, Some(idle)) => {
-                (idle, "Soon after a change, each server has at least a quarter of its share.")
-            }
-            (None, None) => return Ok(()),
-        };
-        let seen = format!(
-            "{server:?} has {} of {KEYS} keys\nall servers together have {} GB, so its share is {}",
-            self.has(server.id),
-            self.total(),
-            self.share(server.id)
-        );
-        Err(Lost::live(rule, seen).about([0]))
+        let Some(server) = idle.or(full) else { return Ok(()) };
+        let (keys, share) = (self.has(server.id), explain_share(&self.servers, server.id));
+        Err(Lost::live(BALANCED, format!("{server:?} has {keys} of {KEYS} keys\n{share}")).about([0]))
     }
 
     /// The keys that a change has moved, as (old server, new server).

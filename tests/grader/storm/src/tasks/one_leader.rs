@@ -26,6 +26,8 @@ pub struct OneLeaderWorld {
     /// Each running member's report with the greatest epoch since it started, and the report's number. A
     /// design need not save its epoch, so a crash clears this.
     newest: [Option<(Leader, usize)>; OneLeaderWorld::MEMBERS],
+    /// Which members have reported a leader and then crashed, and have not reported since.
+    is_report_erased: [bool; OneLeaderWorld::MEMBERS],
     killed_at: Option<Millis>,
     /// When all agreed on the first leader's successor, that successor, and the report's number.
     replaced: Option<(Millis, Leader, usize)>,
@@ -66,7 +68,8 @@ impl OneLeaderWorld {
         }
     }
 
-    /// Checks that the members have agreed on the leader of the greatest epoch that they know.
+    /// Checks that the members have agreed on the leader of the greatest epoch that they know. This is a rule
+    /// of liveness: a member may follow an earlier leader for a while, as long as that ends by the deadline.
     fn check_epoch(&self, agreed: Leader) -> Result<(), Lost> {
         for (member, newest) in self.newest.iter().enumerate() {
             if let Some((Leader { epoch, id }, report)) = *newest
@@ -77,7 +80,7 @@ impl OneLeaderWorld {
                      but node {member} said earlier that node {id} leads in epoch {epoch}",
                     agreed.id, agreed.epoch
                 );
-                let rule = "A new leader has a new epoch, greater than the earlier ones.";
+                let rule = "The members soon settle on the leader of the greatest epoch.";
                 return Err(Lost::live(rule, seen).about([member]).with_report(report));
             }
         }
@@ -183,6 +186,7 @@ impl World for OneLeaderWorld {
             return Err(Lost::safe("Never two leaders in one epoch.", seen).with_report(report));
         }
         self.views[by] = Some(leader);
+        self.is_report_erased[by] = false;
         if self.newest[by].is_none_or(|(newest, _)| newest.epoch < epoch) {
             self.newest[by] = Some((leader, context.reports));
         }
@@ -194,6 +198,7 @@ impl World for OneLeaderWorld {
     }
 
     fn crashed(&mut self, member: Id, context: &mut Context<Nothing>) {
+        self.is_report_erased[member] |= self.views[member].is_some();
         self.views[member] = None;
         self.newest[member] = None;
         self.update_agreement(context);
@@ -263,16 +268,20 @@ impl World for OneLeaderWorld {
 }
 
 impl OneLeaderWorld {
+    /// Lists what each member says, for a verdict on a missed deadline.
     fn seen(&self, context: &Context<Nothing>) -> String {
         let views = self.views.iter().enumerate().map(|(member, view)| match view {
             _ if !context.up[member] => format!("node {member} is down"),
+            None if self.is_report_erased[member] => {
+                format!("node {member} reported a leader before it crashed, but none since")
+            }
             None => format!("node {member} has reported no leader since it started"),
             Some(Leader { epoch, id }) => format!("node {member} says that node {id} leads in epoch {epoch}"),
         });
-        format!(
-            "{} after the end of the storm:\n{}",
-            context.now.since(context.storm_end),
-            views.collect::<Vec<_>>().join("\n")
-        )
+        let mut lines: Vec<String> = views.collect();
+        if (0..Self::MEMBERS).any(|member| context.up[member] && self.is_report_erased[member]) {
+            lines.push("a crash erases a report, so it must be repeated after the restart".into());
+        }
+        format!("{} after the end of the storm:\n{}", context.now.since(context.storm_end), lines.join("\n"))
     }
 }
