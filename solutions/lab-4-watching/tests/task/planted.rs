@@ -214,8 +214,9 @@ fn planted_bugs_are_caught() {
             ("no alarm at the start", Loses(Live)),
             ("no alarm after a restart", Loses(Live)),
             ("no alarm after a ping", Loses(Live)),
-            ("no alarm after a round", Loses(Live)),
-            ("no alarm after the verdict", Loses(Live)),
+            // A sentinel that has stopped pinging suspects the master for ever, and tells the others so.
+            ("no alarm after a round", Loses(Safe)),
+            ("no alarm after the verdict", Loses(Safe)),
         ],
     );
 }

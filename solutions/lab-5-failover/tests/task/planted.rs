@@ -271,7 +271,10 @@ fn planted_bugs_are_caught() {
             ("a candidate does not record its own vote", Loses(Safe)),
             ("a heartbeat clears the vote", Loses(Safe)),
             ("the leader is kept in a new epoch", Loses(Safe)),
-            ("a candidate does not step down", Loses(Safe)),
+            (
+                "a candidate does not step down",
+                Harmless("it has not asked for votes in the new epoch, and gets none"),
+            ),
             ("a leader does not step down", Loses(Safe)),
             ("no alarm at the start", Loses(Live)),
             ("no alarm after a restart", Loses(Live)),

@@ -1,7 +1,6 @@
 //! A correct design with planted bugs. Client 0 is a coordinator: it assigns slots to the servers, and sends
 //! each version of its table to client 1 until that is acknowledged. Client 1 ignores the lists.
 
-use core_types::Millis;
 use design::minimal_movement::{KEYS, MinimalMovement, Server};
 use design::{Id, Io, Member, launch};
 use serde::{Deserialize, Serialize};

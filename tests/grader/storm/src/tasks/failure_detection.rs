@@ -316,6 +316,9 @@ fn votes_far_apart(pair: [Id; 2], rng: &mut Rng) -> Vec<Timed<Nothing>> {
 
 /// Each sentinel of the pair pauses while the master is paused, and resumes well after it. Their links from
 /// the master are cut, so they suspect it already, and no heartbeat contradicts the queued opinions.
+///
+/// The second one hears nobody until just before its pause, and then with a delay. So it finds the opinions
+/// queued behind its own alarm, where they look like the replies to a new question.
 fn queued_opinions(pair: [Id; 2], rng: &mut Rng) -> Vec<Timed<Nothing>> {
     let (at, lasts) = (Millis(rng.between(3000, 5000)), Millis(rng.between(5500, 7000)));
     let (from, to) = (Members::one(MASTER), Members::from_iter(pair));
@@ -323,10 +326,17 @@ fn queued_opinions(pair: [Id; 2], rng: &mut Rng) -> Vec<Timed<Nothing>> {
         fault(Millis::ZERO, Disruption::Cut { from, to, both: false, lasts: FailureDetectionWorld::STORM }),
         fault(at, Disruption::Pause { member: MASTER, lasts }),
     ];
-    for member in pair {
-        let pause = Disruption::Pause { member, lasts: lasts + GRACE };
-        storm.push(fault(at + Millis(rng.between(1000, 5000)), pause));
-    }
+    let pause = |member| Disruption::Pause { member, lasts: lasts + GRACE };
+    storm.push(fault(at + Millis(rng.between(1000, 5000)), pause(pair[0])));
+
+    let (paused_at, window) = (at + IN_TIME, Millis(MAX_DELAY.0 / 2));
+    let (from, to) = (from.others(), Members::one(pair[1]));
+    let hold = Disruption::Hold { from, to, lasts: window, until: paused_at + window };
+    storm.extend([
+        fault(at, Disruption::Cut { from, to, both: false, lasts: IN_TIME }),
+        fault(paused_at.since(window), hold),
+        fault(paused_at, pause(pair[1])),
+    ]);
     storm
 }
 

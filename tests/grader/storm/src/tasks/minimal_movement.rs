@@ -7,7 +7,8 @@ use design::Id;
 use design::minimal_movement::{KEYS, KeyPlacement, MinimalMovement, Server};
 
 use crate::cost::{Evidence, Measured, Span};
-use crate::targeted::{fault, isolate};
+use crate::disruption::sort_by_time;
+use crate::targeted::{fault, harden, isolate};
 use crate::{
     Act, Context, Disruption, DisruptionMix, Figure, Judged, Limits, Lost, Members, Meter, Small, Timed,
     World,
@@ -86,11 +87,12 @@ impl World for MinimalMovementWorld {
     ];
     const SEARCH: Limits = Limits {
         phase: Millis(500),
-        max_delay: Self::STORM,
+        // A held message can also arrive during the changes that follow the storm.
+        max_delay: Millis(Self::STORM.0 + Self::CALM.0),
         has_majorities: false,
         complete: 100,
         paused: 12,
-        effort: 28,
+        effort: 45,
     };
     const REQUEST_TYPES: (&str, &[&str]) = ("minimal_movement", &["Server"]);
 
@@ -127,6 +129,13 @@ impl World for MinimalMovementWorld {
             pool.change(rng);
         }
         storm
+    }
+
+    fn targeted(rng: &mut Rng) -> Vec<Timed<Vec<Server>>> {
+        if rng.chance(40) {
+            return harden(Self::schedule(rng), 0..Self::MEMBERS, Self::STORM, rng);
+        }
+        faults_after_last_change(rng)
     }
 
     /// One client is down or isolated, and misses all changes but the first.
@@ -200,7 +209,7 @@ impl World for MinimalMovementWorld {
         // A new list makes any design start afresh, which hides what it has lost in the storm. So the clients
         // often get the storm's last list again.
         let repeats_list =
-            context.storm_end == Self::LONG_STORM || context.is_targeted && context.rng.chance(60);
+            context.storm_end == Self::LONG_STORM || context.is_targeted && context.rng.chance(70);
         if self.pool.servers.is_empty() || !repeats_list {
             self.pool = Pool::new(&mut context.rng);
             if context.is_targeted {
@@ -334,6 +343,30 @@ impl MinimalMovementWorld {
         }
         Ok(KeyPlacement(all[0].clone()))
     }
+}
+
+/// The clients get a few lists without any fault. Then their messages about the last one may be lost, they
+/// may restart, and their earlier messages may arrive again. No later change repairs the damage.
+fn faults_after_last_change(rng: &mut Rng) -> Vec<Timed<Vec<Server>>> {
+    let Small { schedule: mut storm, .. } = MinimalMovementWorld::small(rng);
+    let last_list = storm.iter().map(|timed| timed.at).max().unwrap_or_default();
+    let last_round = Millis(last_list.0 - last_list.0 % LATE);
+    let (from, to, end) = (Members::ALL, Members::ALL, MinimalMovementWorld::STORM);
+    if rng.chance(50) {
+        storm.push(fault(last_round, Disruption::Cut { from, to, both: true, lasts: end }));
+    }
+    for member in 0..MinimalMovementWorld::MEMBERS {
+        if rng.chance(50) {
+            let at = last_list + Millis(rng.between(1, LATE));
+            storm.push(fault(at, Disruption::Crash { member, steps: 0, after: Millis(1) }));
+        }
+    }
+    if rng.chance(75) {
+        let until = Millis(rng.between(last_list.0 + 2 * LATE, end.0));
+        storm.push(fault(Millis::ZERO, Disruption::Hold { from, to, lasts: last_round, until }));
+    }
+    sort_by_time(&mut storm);
+    storm
 }
 
 impl Pool {

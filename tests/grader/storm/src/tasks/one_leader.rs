@@ -1,5 +1,7 @@
 //! Task 5: no epoch has two leaders, and a leader is elected in a new epoch soon after the network heals.
 
+mod rivals;
+
 use std::collections::BTreeMap;
 
 use core_types::{Millis, Rng};
@@ -7,6 +9,7 @@ use design::one_leader::{Leader, OneLeader};
 use design::{Id, Task};
 
 use crate::cost::{Evidence, Measured, Span};
+use crate::disruption::sort_by_time;
 use crate::targeted::{fault, harden, isolate};
 use crate::{
     Context, Disruption, DisruptionMix, Figure, Judged, Limits, Lost, Members, Meter, Small, Timed, World,
@@ -107,11 +110,12 @@ impl World for OneLeaderWorld {
     ];
     const SEARCH: Limits = Limits {
         phase: Millis(2000),
-        max_delay: Self::STORM,
+        // A held message can also arrive in the election that follows the leader's death.
+        max_delay: Millis(Self::STORM.0 + Self::CALM.0),
         has_majorities: true,
         complete: 2,
         paused: 12,
-        effort: 77,
+        effort: 100,
     };
 
     fn schedule(rng: &mut Rng) -> Vec<Timed<Nothing>> {
@@ -120,8 +124,14 @@ impl World for OneLeaderWorld {
     }
 
     fn targeted(rng: &mut Rng) -> Vec<Timed<Nothing>> {
-        if rng.chance(40) {
+        if rng.chance(30) {
             return harden(Self::schedule(rng), 0..Self::MEMBERS, Self::STORM, rng);
+        }
+        if rng.chance(50) {
+            let mut storm = rivals::contest(Millis(1), rng);
+            storm.extend(rivals::contest(Millis(1) + rivals::CONTEST, rng));
+            sort_by_time(&mut storm);
+            return storm;
         }
         // A minority often misses an election, and holds another one in the same epoch. Meanwhile the members
         // of the majority keep crashing.
@@ -163,7 +173,7 @@ impl World for OneLeaderWorld {
     }
 
     /// Usually without faults. Sometimes a majority restarts, and may elect the same leader again, while
-    /// nobody hears the other two candidates.
+    /// nobody hears the other two candidates. Or two [`rivals`] compete for an epoch.
     fn small(rng: &mut Rng) -> Small<Nothing> {
         let mut schedule = Vec::new();
         if rng.chance(20) {
@@ -172,6 +182,8 @@ impl World for OneLeaderWorld {
             schedule.push(fault(at, Disruption::Cut { from, to: Members::ALL, both: false, lasts }));
             let restart = |member| fault(at, Disruption::Crash { member, steps: 0, after: Millis(1) });
             schedule.extend(from.others().among(Self::MEMBERS).map(restart));
+        } else if rng.chance(25) {
+            schedule = rivals::contest(Millis(1), rng);
         }
         Small { schedule, faulty: Members::ALL }
     }
