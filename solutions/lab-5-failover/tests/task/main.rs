@@ -90,6 +90,12 @@ fn a_new_leader_needs_a_greater_epoch() {
 }
 
 #[test]
+fn the_verdict_says_that_a_crash_erases_a_report() {
+    let repeat = "it must be repeated after the restart\nreports Leader";
+    loses::<OneLeaderWorld>("no report after a restart", launch::<Wrong<REPORT_NOT_REPEATED>>, Live, repeat);
+}
+
+#[test]
 fn long_storms_find_designs_that_forget_or_run_out() {
     let agree = "soon agree on a\nAsk(";
     loses_when_long::<OneLeaderWorld>(

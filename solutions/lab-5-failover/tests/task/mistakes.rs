@@ -17,6 +17,8 @@ pub const CANDIDACY_NOT_SAVED: u8 = 9;
 pub const GIVES_UP: u8 = 10;
 pub const SMALL_EPOCH: u8 = 11;
 pub const COUNTS_DOWN: u8 = 12;
+/// After a restart, a member assumes that its report of the candidate that it voted for still stands.
+pub const REPORT_NOT_REPEATED: u8 = 13;
 
 pub struct Process<const MISTAKE: u8> {
     disk: Disk,
@@ -46,7 +48,9 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
 
     fn start(disk: Option<Disk>, io: &mut Io<Self>) -> Self {
         Self::wait(io);
-        Process { disk: disk.unwrap_or_default(), votes: Vec::new(), leader: None, attempts: 0 }
+        let disk = disk.unwrap_or_default();
+        let leader = disk.vote.filter(|vote| MISTAKE == REPORT_NOT_REPEATED && *vote != io.me());
+        Process { disk, votes: Vec::new(), leader, attempts: 0 }
     }
 
     fn message(&mut self, from: Id, message: Message, io: &mut Io<Self>) {

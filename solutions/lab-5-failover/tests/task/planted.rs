@@ -74,7 +74,9 @@ impl Member for Process {
         let accepts_stale = match kind {
             Kind::RequestPreVote => has("a stale request for a pre-vote is granted"),
             Kind::PreVote => has("a stale pre-vote counts"),
-            Kind::RequestVote => has("a stale request for a vote is granted"),
+            Kind::RequestVote => {
+                has("a stale request for a vote is granted") || has("only the current epoch limits votes")
+            }
             Kind::Vote => has("a stale vote counts"),
             Kind::Heartbeat => has("a stale heartbeat is accepted"),
         };
@@ -162,7 +164,9 @@ impl Process {
 
     fn vote(&mut self, candidate: Id, epoch: u64, io: &mut Io<Self>) {
         let has_voted = self.state.voted_for.is_some_and(|voted_for| voted_for != candidate);
-        if has_voted && !has("a member votes twice") {
+        let ignores_vote = has("a member votes twice")
+            || has("only the current epoch limits votes") && epoch != self.state.epoch;
+        if has_voted && !ignores_vote {
             return;
         }
         self.state.voted_for = Some(candidate);
@@ -262,6 +266,7 @@ fn planted_bugs_are_caught() {
             ("a stale pre-vote counts", only_a_pre_vote),
             ("a duplicated pre-vote counts twice", only_a_pre_vote),
             ("a stale request for a vote is granted", Loses(Safe)),
+            ("only the current epoch limits votes", Loses(Safe)),
             ("a stale vote counts", Loses(Safe)),
             ("a stale heartbeat is accepted", Loses(Safe)),
             ("a duplicated vote counts twice", Loses(Safe)),

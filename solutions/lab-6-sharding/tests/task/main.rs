@@ -60,6 +60,12 @@ fn targeted_faults_find_bugs_that_random_faults_miss() {
         Live,
         "that server exists",
     );
+    loses_when_targeted::<MinimalMovementWorld>(
+        "no report after a restart",
+        launch::<Wrong<REPORT_NOT_REPEATED>>,
+        Live,
+        "it must be repeated after the restart",
+    );
 }
 
 #[test]

@@ -14,18 +14,22 @@ pub const REMAINDER: u8 = 6;
 pub const SHORT_LIST_IGNORED: u8 = 7;
 pub const SMALL_UNUSED: u8 = 8;
 pub const SMALL_IDS: u8 = 9;
+/// A client saves the last list, and ignores one that is the same, even after a restart.
+pub const REPORT_NOT_REPEATED: u8 = 10;
 
 pub struct Process<const MISTAKE: u8> {
     places: Vec<u64>,
+    /// The IDs in the last list.
+    ids: Vec<u64>,
 }
 
 impl<const MISTAKE: u8> Member for Process<MISTAKE> {
     type Task = MinimalMovement;
     type Message = ();
-    type Disk = ();
+    type Disk = Vec<u64>;
 
-    fn start(_disk: Option<()>, _io: &mut Io<Self>) -> Self {
-        Process { places: Vec::new() }
+    fn start(disk: Option<Vec<u64>>, _io: &mut Io<Self>) -> Self {
+        Process { places: Vec::new(), ids: disk.unwrap_or_default() }
     }
 
     fn request(&mut self, mut servers: Vec<Server>, io: &mut Io<Self>) {
@@ -34,6 +38,14 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
             return;
         }
         servers.sort_by_key(|server| server.id);
+        if MISTAKE == REPORT_NOT_REPEATED {
+            let ids: Vec<u64> = servers.iter().map(|server| server.id).collect();
+            if ids == self.ids {
+                return;
+            }
+            io.save(&ids);
+            self.ids = ids;
+        }
         if MISTAKE == SMALL_UNUSED && servers.len() > 3 {
             servers.retain(|server| server.size > 2);
         }
@@ -68,7 +80,7 @@ fn owner<const MISTAKE: u8>(key: u64, vnodes: &[(u64, u64)], io: &mut Io<Process
     let count = vnodes.len() as u64;
     let found = match MISTAKE {
         DRAWS => vnodes.get(io.random(0..count) as usize),
-        ALL_EQUAL | SHORT_LIST_IGNORED | SMALL_UNUSED | SMALL_IDS => {
+        ALL_EQUAL | SHORT_LIST_IGNORED | SMALL_UNUSED | SMALL_IDS | REPORT_NOT_REPEATED => {
             vnodes.iter().max_by_key(|(_, random)| hash(key ^ random))
         }
         HALF_MIXED => vnodes.iter().max_by_key(|(_, random)| key ^ random),

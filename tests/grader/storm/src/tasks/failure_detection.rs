@@ -18,8 +18,6 @@ type Nothing = <FailureDetection as Task>::Request;
 pub struct FailureDetectionWorld {
     /// Which members report the master as dead.
     down: [bool; FailureDetectionWorld::MEMBERS],
-    /// Which members had reported the master as dead when they crashed, and have not reported since.
-    is_report_erased: [bool; FailureDetectionWorld::MEMBERS],
     false_alarms: u64,
     /// The span from the start of the master's pause to the last false alarm, and the end of that pause.
     false_alarm: (Span, Millis),
@@ -152,7 +150,6 @@ impl World for FailureDetectionWorld {
     fn reported(&mut self, by: Id, master: Master, context: &mut Context<Nothing>) -> Result<(), Lost> {
         let was_quiet = !self.down.contains(&true);
         self.down[by] = master == Master::Down;
-        self.is_report_erased[by] = false;
         if !context.up[MASTER] {
             if self.unaware(context).is_empty() {
                 self.noticed = Some((context.now, by));
@@ -176,7 +173,6 @@ impl World for FailureDetectionWorld {
     }
 
     fn crashed(&mut self, member: Id, _: &mut Context<Nothing>) {
-        self.is_report_erased[member] |= self.down[member];
         self.down[member] = false;
     }
 
@@ -224,7 +220,7 @@ impl World for FailureDetectionWorld {
         }
         let waited = context.now.since(killed);
         let unaware = self.unaware(context);
-        let (rule, mut seen) = if unaware.len() == context.up.iter().filter(|up| **up).count() {
+        let (rule, seen) = if unaware.len() == context.up.iter().filter(|up| **up).count() {
             let names: Vec<String> = unaware.iter().map(|sentinel| Self::name(*sentinel)).collect();
             let seen = format!(
                 "{waited} after the master's death, no sentinel has noticed it; still running: {}",
@@ -236,13 +232,6 @@ impl World for FailureDetectionWorld {
                 format!("{waited} after the master's death, {} has not noticed it", Self::name(unaware[0]));
             (in_time, seen)
         };
-        if self.is_report_erased[unaware[0]] {
-            seen += &format!(
-                "\n{} reported `Down` before it crashed, but not since\n\
-                 a crash erases a report, so it must be repeated after the restart",
-                Self::name(unaware[0])
-            );
-        }
         Err(Lost::live(rule, seen).about([unaware[0]]))
     }
 

@@ -291,7 +291,10 @@ impl OneLeaderWorld {
             Some(Leader { epoch, id }) => format!("node {member} says that node {id} leads in epoch {epoch}"),
         });
         let mut lines: Vec<String> = views.collect();
-        if (0..Self::MEMBERS).any(|member| context.up[member] && self.is_report_erased[member]) {
+        // While there is no running leader to report, a missing report is not the cause.
+        let has_leader = self.views.iter().flatten().any(|leader| context.up.get(leader.id) == Some(&true));
+        if has_leader && (0..Self::MEMBERS).any(|member| context.up[member] && self.is_report_erased[member])
+        {
             lines.push("a crash erases a report, so it must be repeated after the restart".into());
         }
         format!("{} after the end of the storm:\n{}", context.now.since(context.storm_end), lines.join("\n"))

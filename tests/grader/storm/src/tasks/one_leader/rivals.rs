@@ -31,12 +31,18 @@ pub(super) fn contest(start: Millis, rng: &mut Rng) -> Vec<Timed<Nothing>> {
     contest.cut(first, &[second], start, CONTEST);
     contest.cut(second, &[first], start, CONTEST);
     let election = contest.line_up(start + TICK + TICK);
-    if rng.chance(30) {
-        contest.restart_voters(election, rng);
-    } else {
-        contest.rematch(election, rng);
+    match rng.below(4) {
+        0 => contest.restart_voters(election, rng),
+        1 => contest.late_request(election, rng),
+        _ => contest.rematch(election, rng),
     }
     contest.schedule
+}
+
+/// How long after the rivals' timeout their links fail. In half of the contests their first messages still
+/// get through, because a design with a pre-vote asks for votes only in its second round trip.
+fn cut_delay(rng: &mut Rng) -> Millis {
+    Millis(rng.below(2))
 }
 
 struct Contest {
@@ -73,8 +79,7 @@ impl Contest {
     /// replies of its first attempt arrive again. The first rival wins one of the two elections.
     fn rematch(&mut self, election: Millis, rng: &mut Rng) {
         let ([winner, loser], [old_voter, new_voter, third_voter]) = (self.rivals, self.voters);
-        // If the links fail a moment later, the first round trip still succeeds, as a pre-vote needs.
-        let delay = Millis(rng.below(2));
+        let delay = cut_delay(rng);
         let wins_first = rng.chance(50);
 
         self.cut(loser, &[new_voter, third_voter], election + delay, ELECTION);
@@ -85,10 +90,28 @@ impl Contest {
         let delay = if wins_first { Millis::ZERO } else { delay };
         self.cut(loser, &[old_voter, third_voter], rematch + delay, ELECTION + ELECTION);
         self.cut(winner, &[new_voter], rematch + delay, ELECTION + ELECTION);
+        self.hold(old_voter, loser, election, rematch + ELECTION);
+    }
 
-        let (from, to) = (Members::one(old_voter), Members::one(loser));
-        let hold = Disruption::Hold { from, to, lasts: ELECTION, until: rematch + ELECTION };
-        self.schedule.push(fault(election, hold));
+    /// The first rival wins and falls silent. The second lacks one vote, and hears only the voter that its
+    /// request has yet to reach. That request arrives when the voters may have begun the next epoch.
+    fn late_request(&mut self, election: Millis, rng: &mut Rng) {
+        let ([winner, loser], [old_voter, new_voter, third_voter]) = (self.rivals, self.voters);
+        let split = election + cut_delay(rng);
+        self.cut(loser, &[new_voter, third_voter], split, ELECTION);
+        self.cut(winner, &[old_voter], split, ELECTION);
+
+        let decided = election + ELECTION;
+        self.cut(winner, &[old_voter, new_voter, third_voter], decided, TIMEOUT);
+        self.cut(old_voter, &[loser], decided, TIMEOUT);
+        self.cut(third_voter, &[loser], decided, TIMEOUT);
+        self.hold(loser, new_voter, election, decided + Millis(rng.between(200, 1000)));
+    }
+
+    /// A copy of each message on this link during the election arrives at `until`, even if a cut loses it.
+    fn hold(&mut self, from: Id, to: Id, election: Millis, until: Millis) {
+        let (from, to) = (Members::one(from), Members::one(to));
+        self.schedule.push(fault(election, Disruption::Hold { from, to, lasts: ELECTION, until }));
     }
 
     fn crash(&mut self, member: Id, at: Millis, after: Millis) {
