@@ -57,7 +57,7 @@ fn each_faulty_design_fails_the_expected_criterion() {
         "a failure report is sent once",
         launch::<Wrong<SAID_ONCE>>,
         Live,
-        unnoticed,
+        "has not noticed it",
     );
     loses::<FailureDetectionWorld>(
         "the timeout is short",
@@ -109,8 +109,8 @@ fn long_storms_find_designs_that_forget_or_run_out() {
     loses_when_long::<FailureDetectionWorld>(
         "the backoff has no limit",
         launch::<Wrong<UNLIMITED_BACKOFF>>,
-        Live,
-        "still says",
+        Safe,
+        running,
     );
 }
 
