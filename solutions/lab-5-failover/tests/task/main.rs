@@ -31,18 +31,19 @@ fn each_faulty_design_fails_the_expected_criterion() {
         two,
     );
     loses::<OneLeaderWorld>("two votes are enough", launch::<Wrong<TWO_VOTES>>, Safe, two);
-    loses::<OneLeaderWorld>(
-        "all wait equally long",
-        launch::<Wrong<IN_STEP>>,
-        Live,
-        "a new one\nnode 1 → node 0   Ask(10)",
-    );
+    loses::<OneLeaderWorld>("all wait equally long", launch::<Wrong<IN_STEP>>, Live, "a new one\nAsk(3)");
     loses::<OneLeaderWorld>("a leader is for ever", launch::<Wrong<FOR_EVER>>, Live, "a new one");
     loses::<OneLeaderWorld>("a beat each 5 ms", launch::<Wrong<RESTLESS>>, Lean, "`Lead` messages");
 }
 
 #[test]
 fn targeted_faults_find_bugs_that_random_faults_miss() {
+    loses_when_targeted::<OneLeaderWorld>(
+        "a vote from an earlier epoch counts",
+        launch::<staggered::Process<{ staggered::OLD_VOTE_COUNTS }>>,
+        Safe,
+        "is held back",
+    );
     loses_when_targeted::<OneLeaderWorld>(
         "a candidate does not save its own vote",
         launch::<Wrong<CANDIDACY_NOT_SAVED>>,
@@ -53,13 +54,13 @@ fn targeted_faults_find_bugs_that_random_faults_miss() {
         "a leader needs four votes",
         launch::<Wrong<FOUR_VOTES>>,
         Live,
-        "a new one\nnode 0 → node 1   Vote(22)",
+        "a new one\nVote(3)",
     );
 }
 
 #[test]
 fn aimed_faults_find_bugs_that_the_other_storms_miss() {
-    use staggered::{NONE, OLD_VOTE_COUNTS, Process, SENT_FIRST, VOTES_ADD_UP};
+    use staggered::{NONE, Process, SENT_FIRST, VOTES_ADD_UP};
     let two = "Never two leaders in one epoch.";
     earns::<OneLeaderWorld>("no mistake", launch::<Process<NONE>>);
     loses_when_aimed::<OneLeaderWorld>(
@@ -67,12 +68,6 @@ fn aimed_faults_find_bugs_that_the_other_storms_miss() {
         launch::<Process<SENT_FIRST>>,
         Safe,
         "crashes before saving Disk",
-    );
-    loses_when_aimed::<OneLeaderWorld>(
-        "a vote from an earlier epoch counts",
-        launch::<Process<OLD_VOTE_COUNTS>>,
-        Safe,
-        "is held back",
     );
     loses_when_aimed::<OneLeaderWorld>(
         "votes add up over epochs",

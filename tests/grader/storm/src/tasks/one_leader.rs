@@ -34,7 +34,8 @@ pub struct OneLeaderWorld {
     killed_at: Option<Millis>,
     /// When all agreed on the first leader's successor, that successor, and the report's number.
     replaced: Option<(Millis, Leader, usize)>,
-    is_second_death: bool,
+    /// Whether the run ends as soon as all agree on a leader.
+    is_last_election: bool,
     messages_before: u64,
     agreed: Option<(Millis, Leader)>,
     /// The number of the report that completed the agreement.
@@ -66,7 +67,7 @@ impl OneLeaderWorld {
                 self.agreed_by = context.reports;
             }
         }
-        if !self.is_second_death {
+        if !self.is_last_election {
             self.replaced = self.agreed.map(|(at, leader)| (at, leader, self.agreed_by));
         }
     }
@@ -115,7 +116,7 @@ impl World for OneLeaderWorld {
         has_majorities: true,
         complete: 2,
         paused: 12,
-        effort: 100,
+        effort: 92,
     };
 
     fn schedule(rng: &mut Rng) -> Vec<Timed<Nothing>> {
@@ -203,7 +204,7 @@ impl World for OneLeaderWorld {
             self.newest[by] = Some((leader, context.reports));
         }
         self.update_agreement(context);
-        if self.is_second_death && self.agreed.is_some() {
+        if self.is_last_election && self.agreed.is_some() {
             context.finish();
         }
         Ok(())
@@ -227,9 +228,15 @@ impl World for OneLeaderWorld {
 
     fn woken(&mut self, token: u64, context: &mut Context<Nothing>) -> Result<(), Lost> {
         if token == SECOND_DEATH {
+            if context.is_aimed && self.agreed.is_none() {
+                // There are so many aimed storms that random timeouts will cause repeated split votes in one
+                // of them. So this election gets the time of the next one, and is the last.
+                self.is_last_election = true;
+                return Ok(());
+            }
             let Some((_, leader)) = self.agreed else { return self.end(context) };
             self.check_epoch(leader)?;
-            self.is_second_death = true;
+            self.is_last_election = true;
             context.note("now the new leader crashes permanently, too");
             context.kill(leader.id);
             return Ok(());

@@ -1,8 +1,8 @@
 //! Storms in which two members start an election at the same moment.
 //!
 //! Most mistakes in an election matter only if two candidates compete for one epoch. A good design makes that
-//! rare, with random timeouts or a pre-vote, so other storms hardly ever test it. Here two *rivals* are paused
-//! until their timeouts have expired. They resume together, just as the three *voters* restart.
+//! rare, with random timeouts or a pre-vote, so other storms hardly ever test it. Here two *rivals* are
+//! paused until their timeouts have expired. They resume together, just as the three *voters* restart.
 
 use core_types::{Millis, Rng};
 use design::Id;
