@@ -39,6 +39,12 @@ fn each_faulty_design_fails_the_expected_criterion() {
 #[test]
 fn targeted_faults_find_bugs_that_random_faults_miss() {
     loses_when_targeted::<OneLeaderWorld>(
+        "votes add up over epochs",
+        launch::<staggered::Process<{ staggered::VOTES_ADD_UP }>>,
+        Safe,
+        "Never two leaders",
+    );
+    loses_when_targeted::<OneLeaderWorld>(
         "a vote from an earlier epoch counts",
         launch::<staggered::Process<{ staggered::OLD_VOTE_COUNTS }>>,
         Safe,
@@ -60,20 +66,13 @@ fn targeted_faults_find_bugs_that_random_faults_miss() {
 
 #[test]
 fn aimed_faults_find_bugs_that_the_other_storms_miss() {
-    use staggered::{NONE, Process, SENT_FIRST, VOTES_ADD_UP};
-    let two = "Never two leaders in one epoch.";
+    use staggered::{NONE, Process, SENT_FIRST};
     earns::<OneLeaderWorld>("no mistake", launch::<Process<NONE>>);
     loses_when_aimed::<OneLeaderWorld>(
         "a vote is sent before it is saved",
         launch::<Process<SENT_FIRST>>,
         Safe,
         "crashes before saving Disk",
-    );
-    loses_when_aimed::<OneLeaderWorld>(
-        "votes add up over epochs",
-        launch::<Process<VOTES_ADD_UP>>,
-        Safe,
-        two,
     );
 }
 

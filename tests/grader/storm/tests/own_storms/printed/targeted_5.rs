@@ -2,7 +2,7 @@
 fn storm_1000001() {
     score::storm::test::<Process>(|storm| {
         storm.seed(1000001);
-        storm.wait(7500); // until 7500ms
-        storm.cut_one_way("node 0", "node 3").lasting(756);
+        storm.wait(3); // until 3ms
+        storm.pause("node 1").lasting(750);
     });
 }
