@@ -6,6 +6,7 @@ mod starter;
 
 mod first_alive;
 mod mistakes;
+mod planted;
 mod redis;
 mod ring;
 mod staggered;
@@ -30,18 +31,25 @@ fn each_faulty_design_fails_the_expected_criterion() {
         two,
     );
     loses::<OneLeaderWorld>("two votes are enough", launch::<Wrong<TWO_VOTES>>, Safe, two);
-    loses::<OneLeaderWorld>(
-        "all wait equally long",
-        launch::<Wrong<IN_STEP>>,
-        Live,
-        "a new one\nnode 1 → node 0   Ask(10)",
-    );
+    loses::<OneLeaderWorld>("all wait equally long", launch::<Wrong<IN_STEP>>, Live, "a new one\nAsk(3)");
     loses::<OneLeaderWorld>("a leader is for ever", launch::<Wrong<FOR_EVER>>, Live, "a new one");
     loses::<OneLeaderWorld>("a beat each 5 ms", launch::<Wrong<RESTLESS>>, Lean, "`Lead` messages");
 }
 
 #[test]
 fn targeted_faults_find_bugs_that_random_faults_miss() {
+    loses_when_targeted::<OneLeaderWorld>(
+        "votes add up over epochs",
+        launch::<staggered::Process<{ staggered::VOTES_ADD_UP }>>,
+        Safe,
+        "Never two leaders",
+    );
+    loses_when_targeted::<OneLeaderWorld>(
+        "a vote from an earlier epoch counts",
+        launch::<staggered::Process<{ staggered::OLD_VOTE_COUNTS }>>,
+        Safe,
+        "is held back",
+    );
     loses_when_targeted::<OneLeaderWorld>(
         "a candidate does not save its own vote",
         launch::<Wrong<CANDIDACY_NOT_SAVED>>,
@@ -52,14 +60,13 @@ fn targeted_faults_find_bugs_that_random_faults_miss() {
         "a leader needs four votes",
         launch::<Wrong<FOUR_VOTES>>,
         Live,
-        "a new one\nnode 0 → node 1   Vote(22)",
+        "a new one\nVote(3)",
     );
 }
 
 #[test]
 fn aimed_faults_find_bugs_that_the_other_storms_miss() {
-    use staggered::{NONE, OLD_VOTE_COUNTS, Process, SENT_FIRST, VOTES_ADD_UP};
-    let two = "Never two leaders in one epoch.";
+    use staggered::{NONE, Process, SENT_FIRST};
     earns::<OneLeaderWorld>("no mistake", launch::<Process<NONE>>);
     loses_when_aimed::<OneLeaderWorld>(
         "a vote is sent before it is saved",
@@ -67,25 +74,19 @@ fn aimed_faults_find_bugs_that_the_other_storms_miss() {
         Safe,
         "crashes before saving Disk",
     );
-    loses_when_aimed::<OneLeaderWorld>(
-        "a vote from an earlier epoch counts",
-        launch::<Process<OLD_VOTE_COUNTS>>,
-        Safe,
-        "is held back",
-    );
-    loses_when_aimed::<OneLeaderWorld>(
-        "votes add up over epochs",
-        launch::<Process<VOTES_ADD_UP>>,
-        Safe,
-        two,
-    );
 }
 
 #[test]
 fn a_new_leader_needs_a_greater_epoch() {
-    let new = "A new leader has a new epoch, greater than the earlier ones.\nreports Leader";
+    let new = "The members soon settle on the leader of the greatest epoch.\nreports Leader";
     loses::<OneLeaderWorld>("the epoch is the leader's ID", launch::<first_alive::Process>, Live, new);
     loses::<OneLeaderWorld>("the epochs count down", launch::<Wrong<COUNTS_DOWN>>, Live, new);
+}
+
+#[test]
+fn the_verdict_says_that_a_crash_erases_a_report() {
+    let repeat = "it must be repeated after the restart\nreports Leader";
+    loses::<OneLeaderWorld>("no report after a restart", launch::<Wrong<REPORT_NOT_REPEATED>>, Live, repeat);
 }
 
 #[test]

@@ -162,7 +162,7 @@ impl World for FailureDetectionWorld {
         }
         let back = context.still[MASTER];
         if back == Millis::ZERO || context.now.since(back) > GRACE {
-            return Err(false_report(by, "says", context));
+            return Err(false_report(by, context));
         }
         if was_quiet {
             self.false_alarms += 1;
@@ -188,7 +188,7 @@ impl World for FailureDetectionWorld {
         }
         self.messages = context.meter.messages - self.messages;
         if let Some(sentinel) = self.down.iter().position(|down| *down) {
-            return Err(false_report(sentinel, "still says", context));
+            return Err(not_withdrawn(sentinel, context));
         }
         self.killed_at = Some(context.now);
         let [first, second] = pick_two(&mut context.rng);
@@ -220,19 +220,19 @@ impl World for FailureDetectionWorld {
         }
         let waited = context.now.since(killed);
         let unaware = self.unaware(context);
-        let lost = if unaware.len() == context.up.iter().filter(|up| **up).count() {
+        let (rule, seen) = if unaware.len() == context.up.iter().filter(|up| **up).count() {
             let names: Vec<String> = unaware.iter().map(|sentinel| Self::name(*sentinel)).collect();
             let seen = format!(
                 "{waited} after the master's death, no sentinel has noticed it; still running: {}",
                 names.join(", ")
             );
-            Lost::safe("A dead master is noticed.", seen)
+            ("A dead master is noticed.", seen)
         } else {
             let seen =
                 format!("{waited} after the master's death, {} has not noticed it", Self::name(unaware[0]));
-            Lost::live(in_time, seen)
+            (in_time, seen)
         };
-        Err(lost.about([unaware[0]]))
+        Err(Lost::live(rule, seen).about([unaware[0]]))
     }
 
     fn figures(&self, _: &Meter) -> Vec<u64> {
@@ -265,7 +265,8 @@ impl FailureDetectionWorld {
     }
 }
 
-fn false_report(by: Id, verb: &str, context: &Context<Nothing>) -> Lost {
+/// A sentinel has reported a master that is running, and has not just resumed from a pause.
+fn false_report(by: Id, context: &Context<Nothing>) -> Lost {
     let pause = match context.still[MASTER] {
         Millis::ZERO => " and has never paused".into(),
         back => format!(
@@ -273,11 +274,17 @@ fn false_report(by: Id, verb: &str, context: &Context<Nothing>) -> Lost {
             context.now.since(back)
         ),
     };
-    let seen = format!(
-        "{} {verb} that the master is dead, but it is running{pause}",
-        FailureDetectionWorld::name(by)
-    );
+    let name = FailureDetectionWorld::name(by);
+    let seen = format!("{name} says that the master is dead, but it is running{pause}");
     Lost::safe("No sentinel reports a running master as dead.", seen).about([by])
+}
+
+/// A false alarm still stands long after the pause. The report was allowed when it was made, and what is
+/// missing is a later step, so this is a failure of liveness.
+fn not_withdrawn(by: Id, context: &Context<Nothing>) -> Lost {
+    let (name, ago) = (FailureDetectionWorld::name(by), context.now.since(context.still[MASTER]));
+    let seen = format!("{name} still says that the master is dead, but its pause ended {ago} ago");
+    Lost::live("Once the faults have stopped, a false alarm is soon withdrawn.", seen).about([by])
 }
 
 /// While the master is paused, each sentinel of the pair reaches only a third one. Well after the pause, they
@@ -298,6 +305,9 @@ fn votes_far_apart(pair: [Id; 2], rng: &mut Rng) -> Vec<Timed<Nothing>> {
 
 /// Each sentinel of the pair pauses while the master is paused, and resumes well after it. Their links from
 /// the master are cut, so they suspect it already, and no heartbeat contradicts the queued opinions.
+///
+/// The second one hears nobody until just before its pause, and then with a delay. So it finds the opinions
+/// queued behind its own alarm, where they look like the replies to a new question.
 fn queued_opinions(pair: [Id; 2], rng: &mut Rng) -> Vec<Timed<Nothing>> {
     let (at, lasts) = (Millis(rng.between(3000, 5000)), Millis(rng.between(5500, 7000)));
     let (from, to) = (Members::one(MASTER), Members::from_iter(pair));
@@ -305,10 +315,17 @@ fn queued_opinions(pair: [Id; 2], rng: &mut Rng) -> Vec<Timed<Nothing>> {
         fault(Millis::ZERO, Disruption::Cut { from, to, both: false, lasts: FailureDetectionWorld::STORM }),
         fault(at, Disruption::Pause { member: MASTER, lasts }),
     ];
-    for member in pair {
-        let pause = Disruption::Pause { member, lasts: lasts + GRACE };
-        storm.push(fault(at + Millis(rng.between(1000, 5000)), pause));
-    }
+    let pause = |member| Disruption::Pause { member, lasts: lasts + GRACE };
+    storm.push(fault(at + Millis(rng.between(1000, 5000)), pause(pair[0])));
+
+    let (paused_at, window) = (at + IN_TIME, Millis(MAX_DELAY.0 / 2));
+    let (from, to) = (from.others(), Members::one(pair[1]));
+    let hold = Disruption::Hold { from, to, lasts: window, until: paused_at + window };
+    storm.extend([
+        fault(at, Disruption::Cut { from, to, both: false, lasts: IN_TIME }),
+        fault(paused_at.since(window), hold),
+        fault(paused_at, pause(pair[1])),
+    ]);
     storm
 }
 

@@ -1,23 +1,36 @@
 //! Task 6: servers of different sizes join and leave, and each has its share of the keys.
 
+mod balance;
+
+use std::collections::BTreeMap;
+
 use core_types::{Millis, Rng};
 use design::Id;
 use design::minimal_movement::{KEYS, KeyPlacement, MinimalMovement, Server};
 
 use crate::cost::{Evidence, Measured, Span};
-use crate::targeted::{fault, isolate};
+use crate::disruption::sort_by_time;
+use crate::targeted::{fault, harden, isolate};
 use crate::{
     Act, Context, Disruption, DisruptionMix, Figure, Judged, Limits, Lost, Members, Meter, Small, Timed,
     World,
 };
+use balance::{Quiet, count_keys, explain_share, share};
 
 /// Clients that learn of changes at different times. After the storm, they must agree after each change.
+///
+/// Their reports are checked only when a change has had time to settle, because a design may move its keys
+/// in several steps.
 #[derive(Default)]
 pub struct MinimalMovementWorld {
     /// Each client's mapping of keys to servers.
     places: [Option<KeyPlacement>; MinimalMovementWorld::MEMBERS],
     /// The number of each client's last report.
     last_report: [usize; MinimalMovementWorld::MEMBERS],
+    /// Which clients have reported and then crashed, and have not reported since.
+    is_report_erased: [bool; MinimalMovementWorld::MEMBERS],
+    /// Each server's greatest share in any list that a client has received.
+    max_share: BTreeMap<u64, u64>,
     pool: Pool,
     /// The settled state after each change.
     quiet: Vec<Quiet>,
@@ -33,12 +46,6 @@ struct Pool {
     known: u64,
 }
 
-/// A settled state: all clients know the servers, and agree on the mapping.
-struct Quiet {
-    servers: Vec<Server>,
-    places: KeyPlacement,
-}
-
 /// The maximum delay, in milliseconds, until a client learns of a change.
 const LATE: u64 = 300;
 /// The time between two changes.
@@ -49,7 +56,8 @@ const LONG_CHANGES: u64 = 150;
 /// The sizes of the servers, in gigabytes.
 const SIZES: [u64; 8] = [2, 8, 4, 6, 2, 8, 3, 5];
 
-const SAME: &str = "After the faults, all clients send a key to the same server, and that server exists.";
+const NO_OVERLOAD: &str = "No client overloads a server with more than twice its share of the keys.";
+const SAME: &str = "Soon after a change, all clients send a key to the same server, and that server exists.";
 
 impl Judged for MinimalMovement {
     type World = MinimalMovementWorld;
@@ -75,11 +83,12 @@ impl World for MinimalMovementWorld {
     ];
     const SEARCH: Limits = Limits {
         phase: Millis(500),
-        max_delay: Self::STORM,
+        // A held message can also arrive during the changes that follow the storm.
+        max_delay: Millis(Self::STORM.0 + Self::CALM.0),
         has_majorities: false,
         complete: 100,
         paused: 12,
-        effort: 28,
+        effort: 45,
     };
     const REQUEST_TYPES: (&str, &[&str]) = ("minimal_movement", &["Server"]);
 
@@ -118,6 +127,13 @@ impl World for MinimalMovementWorld {
         storm
     }
 
+    fn targeted(rng: &mut Rng) -> Vec<Timed<Vec<Server>>> {
+        if rng.chance(40) {
+            return harden(Self::schedule(rng), 0..Self::MEMBERS, Self::STORM, rng);
+        }
+        faults_after_last_change(rng)
+    }
+
     /// One client is down or isolated, and misses all changes but the first.
     fn long(number: u64, rng: &mut Rng) -> Vec<Timed<Vec<Server>>> {
         let (absent, present) = if number == 0 { (1, 0) } else { (0, 1) };
@@ -136,15 +152,32 @@ impl World for MinimalMovementWorld {
         storm
     }
 
+    /// Two or three lists, of which one may repeat the one before. Either client may miss any of them.
     fn small(rng: &mut Rng) -> Small<Vec<Server>> {
-        let mut schedule = Self::schedule(rng);
-        schedule.retain(|timed| matches!(timed.act, Act::Request(..)));
+        let mut schedule = Vec::new();
+        let mut pool = Pool::new(rng);
+        for round in 0..rng.between(2, 3) {
+            for client in 0..Self::MEMBERS {
+                if rng.chance(85) {
+                    let at = Millis(round * LATE + rng.between(1, LATE / 2));
+                    schedule.push(Timed { at, act: Act::Request(client, pool.list(rng)) });
+                }
+            }
+            if rng.chance(80) {
+                pool.change(rng);
+            }
+        }
         Small { schedule, faulty: Members::ALL }
     }
 
-    /// Follows the pool through a long storm, so that the changes after it go on from there.
+    /// Records the servers' shares. In a storm without costs it also follows the pool, so that the changes
+    /// after the storm can continue from there.
     fn asked(&mut self, _: Id, servers: &Vec<Server>, context: &mut Context<Vec<Server>>) {
-        if context.storm_end == Self::LONG_STORM && context.now < context.storm_end {
+        for server in servers {
+            let max_share = self.max_share.entry(server.id).or_default();
+            *max_share = share(servers, server.id).max(*max_share);
+        }
+        if context.is_targeted && context.now < context.storm_end {
             self.pool.known = servers.iter().map(|server| server.id).fold(self.pool.known, u64::max);
             self.pool.servers.clone_from(servers);
         }
@@ -158,16 +191,22 @@ impl World for MinimalMovementWorld {
     ) -> Result<(), Lost> {
         self.places[by] = Some(places);
         self.last_report[by] = context.reports;
+        self.is_report_erased[by] = false;
         Ok(())
     }
 
     fn crashed(&mut self, member: Id, _: &mut Context<Vec<Server>>) {
+        self.is_report_erased[member] |= self.places[member].is_some();
         self.places[member] = None;
     }
 
     fn calm(&mut self, context: &mut Context<Vec<Server>>) {
         self.calm_at = context.now;
-        if self.pool.servers.is_empty() {
+        // A new list makes any design start afresh, which hides what it has lost in the storm. So the clients
+        // often get the storm's last list again.
+        let repeats_list =
+            context.storm_end == Self::LONG_STORM || context.is_targeted && context.rng.chance(70);
+        if self.pool.servers.is_empty() || !repeats_list {
             self.pool = Pool::new(&mut context.rng);
             if context.is_targeted {
                 // Most servers leave at once, and the pool grows again from one or two.
@@ -184,8 +223,9 @@ impl World for MinimalMovementWorld {
             context.ask(client as Id, servers);
             return Ok(());
         }
+        self.check_overload()?;
         let quiet = Quiet { servers: self.pool.servers.clone(), places: self.agreed()? };
-        quiet.check_load()?;
+        quiet.check_balance()?;
         self.quiet.push(quiet);
         if self.quiet.len() <= CHANGES {
             self.pool.change(&mut context.rng);
@@ -230,12 +270,40 @@ impl MinimalMovementWorld {
         context.wake(QUIET, 0);
     }
 
+    /// Checks that no client sends a server more than twice the greatest share that it has ever had. The
+    /// current share would also blame a client that has not reacted to a change yet, which is a matter of
+    /// liveness.
+    fn check_overload(&self) -> Result<(), Lost> {
+        for (client, places) in self.places.iter().enumerate() {
+            let Some(places) = places else { continue };
+            for server in &self.pool.servers {
+                let keys = count_keys(places, server.id);
+                if self.max_share.get(&server.id).is_some_and(|share| keys > 2 * share) {
+                    let seen = format!(
+                        "{} sends {keys} of {KEYS} keys to {server:?}\n{}",
+                        Self::name(client),
+                        explain_share(&self.pool.servers, server.id)
+                    );
+                    let lost = Lost::safe(NO_OVERLOAD, seen).about([client]);
+                    return Err(lost.with_report(self.last_report[client]));
+                }
+            }
+        }
+        Ok(())
+    }
+
     /// Checks that all clients agree, and returns their mapping.
     fn agreed(&self) -> Result<KeyPlacement, Lost> {
         let mut all = Vec::new();
         for (client, places) in self.places.iter().enumerate() {
             let name = Self::name(client);
-            let lost = |seen: String| Lost::safe(SAME, seen).about([client]);
+            let lost = |seen: String| Lost::live(SAME, seen).about([client]);
+            if self.is_report_erased[client] {
+                return Err(lost(format!(
+                    "{name} reported where it sends the keys before it crashed, but not since\n\
+                     a crash erases a report, so it must be repeated after the restart"
+                )));
+            }
             let Some(KeyPlacement(places)) = places else {
                 return Err(lost(format!("{name} has not said where it sends the keys")));
             };
@@ -265,12 +333,36 @@ impl MinimalMovementWorld {
                     places[key],
                     differ.count()
                 );
-                let lost = Lost::safe(SAME, seen).about([0, client]);
+                let lost = Lost::live(SAME, seen).about([0, client]);
                 return Err(lost.with_report(self.last_report[0]).with_report(self.last_report[client]));
             }
         }
         Ok(KeyPlacement(all[0].clone()))
     }
+}
+
+/// The clients get a few lists without any fault. Then their messages about the last one may be lost, they
+/// may restart, and their earlier messages may arrive again. No later change repairs the damage.
+fn faults_after_last_change(rng: &mut Rng) -> Vec<Timed<Vec<Server>>> {
+    let Small { schedule: mut storm, .. } = MinimalMovementWorld::small(rng);
+    let last_list = storm.iter().map(|timed| timed.at).max().unwrap_or_default();
+    let last_round = Millis(last_list.0 - last_list.0 % LATE);
+    let (from, to, end) = (Members::ALL, Members::ALL, MinimalMovementWorld::STORM);
+    if rng.chance(50) {
+        storm.push(fault(last_round, Disruption::Cut { from, to, both: true, lasts: end }));
+    }
+    for member in 0..MinimalMovementWorld::MEMBERS {
+        if rng.chance(50) {
+            let at = last_list + Millis(rng.between(1, LATE));
+            storm.push(fault(at, Disruption::Crash { member, steps: 0, after: Millis(1) }));
+        }
+    }
+    if rng.chance(75) {
+        let until = Millis(rng.between(last_list.0 + 2 * LATE, end.0));
+        storm.push(fault(Millis::ZERO, Disruption::Hold { from, to, lasts: last_round, until }));
+    }
+    sort_by_time(&mut storm);
+    storm
 }
 
 impl Pool {
@@ -308,110 +400,5 @@ impl Pool {
         let mut list = self.servers.clone();
         list.sort_by_cached_key(|_| rng.next_u64());
         list
-    }
-}
-
-impl Quiet {
-    fn total(&self) -> u64 {
-        self.servers.iter().map(|server| server.size).sum()
-    }
-
-    /// How many keys a server should have, or 0 if it is not in the pool.
-    fn share(&self, id: u64) -> u64 {
-        let server = self.servers.iter().find(|server| server.id == id);
-        server.map_or(0, |server| KEYS * server.size / self.total())
-    }
-
-    /// How many keys a server has.
-    fn has(&self, id: u64) -> u64 {
-        self.places.0.iter().filter(|owner| **owner == id).count() as u64
-    }
-
-    /// The load of the fullest server, as a percentage of its share.
-    fn fullest(&self) -> u64 {
-        let loads = self.servers.iter().map(|server| self.has(server.id) * 100 / self.share(server.id));
-        loads.max().unwrap_or_default()
-    }
-
-    fn check_load(&self) -> Result<(), Lost> {
-        let full = self.servers.iter().find(|server| self.has(server.id) > 2 * self.share(server.id));
-        // The lower limit is wider, because a small server's share is only a few dozen keys.
-        let idle = self.servers.iter().find(|server| 4 * self.has(server.id) < self.share(server.id));
-        let (server, rule) = match (full, idle) {
-            (Some(full), _) => {
-                (full, "Soon after a change, no server has more than twice its share of the keys.")
-            }
-            (_, Some(idle)) => {
-                (idle, "Soon after a change, each server has at least a quarter of its share.")
-            }
-            (None, None) => return Ok(()),
-        };
-        let seen = format!(
-            "{server:?} has {} of {KEYS} keys\nall servers together have {} GB, so its share is {}",
-            self.has(server.id),
-            self.total(),
-            self.share(server.id)
-        );
-        Err(Lost::live(rule, seen).about([0]))
-    }
-
-    /// The keys that a change has moved, as (old server, new server).
-    fn moved(&self, after: &Quiet) -> Vec<(u64, u64)> {
-        let places = self.places.0.iter().copied().zip(after.places.0.iter().copied());
-        places.filter(|(from, to)| from != to).collect()
-    }
-
-    /// The minimum number of keys that must move if each server has exactly its share before and after.
-    fn needed(&self, after: &Quiet) -> u64 {
-        after.servers.iter().map(|server| after.share(server.id).saturating_sub(self.share(server.id))).sum()
-    }
-
-    /// How many keys moved between two servers that exist both before and after the change.
-    fn strayed(&self, after: &Quiet) -> usize {
-        let stays = |id: u64| self.share(id) > 0 && after.share(id) > 0;
-        self.moved(after).iter().filter(|(from, to)| stays(*from) && stays(*to)).count()
-    }
-
-    /// Describes how many keys a change has moved.
-    fn describe(&self, after: &Quiet) -> String {
-        let gone = |here: &Quiet, there: &Quiet, what: &str| {
-            let server = here.servers.iter().find(|server| there.share(server.id) == 0)?;
-            Some(format!("{server:?} {what}"))
-        };
-        let change: Vec<_> =
-            [gone(self, after, "left"), gone(after, self, "came")].into_iter().flatten().collect();
-        let mut text = format!(
-            "when {}, {} of {KEYS} keys moved, and {} had to",
-            change.join(" and "),
-            self.moved(after).len(),
-            self.needed(after)
-        );
-        if self.strayed(after) > 0 {
-            text += &format!(
-                "\nof these, {} moved between servers that were there before and after",
-                self.strayed(after)
-            );
-        }
-        let (moved, mut servers) = (self.moved(after), self.servers.clone());
-        servers.extend(after.servers.iter().filter(|server| self.share(server.id) == 0));
-        text += "\nserver        gained   lost   change of its share";
-        for server in servers {
-            let gained = moved.iter().filter(|(_, to)| *to == server.id).count();
-            let lost = moved.iter().filter(|(from, _)| *from == server.id).count();
-            let change = after.share(server.id) as i64 - self.share(server.id) as i64;
-            text += &format!("\n{:<14}{gained:>6}{lost:>7}{change:>+22}", format!("{server:?}"));
-        }
-        text
-    }
-
-    /// Lists the keys of each server beside its share.
-    fn describe_load(&self) -> String {
-        let mut text = "server          keys   share   excess".to_string();
-        for server in &self.servers {
-            let (has, share) = (self.has(server.id), self.share(server.id));
-            let excess = (has * 100 / share) as i64 - 100;
-            text += &format!("\n{:<14}{has:>6}{share:>8}{excess:>+7} %", format!("{server:?}"));
-        }
-        text
     }
 }

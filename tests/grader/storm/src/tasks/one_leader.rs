@@ -1,5 +1,7 @@
 //! Task 5: no epoch has two leaders, and a leader is elected in a new epoch soon after the network heals.
 
+mod rivals;
+
 use std::collections::BTreeMap;
 
 use core_types::{Millis, Rng};
@@ -7,6 +9,7 @@ use design::one_leader::{Leader, OneLeader};
 use design::{Id, Task};
 
 use crate::cost::{Evidence, Measured, Span};
+use crate::disruption::sort_by_time;
 use crate::targeted::{fault, harden, isolate};
 use crate::{
     Context, Disruption, DisruptionMix, Figure, Judged, Limits, Lost, Members, Meter, Small, Timed, World,
@@ -26,10 +29,13 @@ pub struct OneLeaderWorld {
     /// Each running member's report with the greatest epoch since it started, and the report's number. A
     /// design need not save its epoch, so a crash clears this.
     newest: [Option<(Leader, usize)>; OneLeaderWorld::MEMBERS],
+    /// Which members have reported a leader and then crashed, and have not reported since.
+    is_report_erased: [bool; OneLeaderWorld::MEMBERS],
     killed_at: Option<Millis>,
     /// When all agreed on the first leader's successor, that successor, and the report's number.
     replaced: Option<(Millis, Leader, usize)>,
-    is_second_death: bool,
+    /// Whether the run ends as soon as all agree on a leader.
+    is_last_election: bool,
     messages_before: u64,
     agreed: Option<(Millis, Leader)>,
     /// The number of the report that completed the agreement.
@@ -61,12 +67,13 @@ impl OneLeaderWorld {
                 self.agreed_by = context.reports;
             }
         }
-        if !self.is_second_death {
+        if !self.is_last_election {
             self.replaced = self.agreed.map(|(at, leader)| (at, leader, self.agreed_by));
         }
     }
 
-    /// Checks that the members have agreed on the leader of the greatest epoch that they know.
+    /// Checks that the members have agreed on the leader of the greatest epoch that they know. This is a rule
+    /// of liveness: a member may follow an earlier leader for a while, as long as that ends by the deadline.
     fn check_epoch(&self, agreed: Leader) -> Result<(), Lost> {
         for (member, newest) in self.newest.iter().enumerate() {
             if let Some((Leader { epoch, id }, report)) = *newest
@@ -77,7 +84,7 @@ impl OneLeaderWorld {
                      but node {member} said earlier that node {id} leads in epoch {epoch}",
                     agreed.id, agreed.epoch
                 );
-                let rule = "A new leader has a new epoch, greater than the earlier ones.";
+                let rule = "The members soon settle on the leader of the greatest epoch.";
                 return Err(Lost::live(rule, seen).about([member]).with_report(report));
             }
         }
@@ -104,7 +111,8 @@ impl World for OneLeaderWorld {
     ];
     const SEARCH: Limits = Limits {
         phase: Millis(2000),
-        max_delay: Self::STORM,
+        // A held message can also arrive in the election that follows the leader's death.
+        max_delay: Millis(Self::STORM.0 + Self::CALM.0),
         has_majorities: true,
         complete: 2,
         paused: 12,
@@ -117,8 +125,14 @@ impl World for OneLeaderWorld {
     }
 
     fn targeted(rng: &mut Rng) -> Vec<Timed<Nothing>> {
-        if rng.chance(40) {
+        if rng.chance(30) {
             return harden(Self::schedule(rng), 0..Self::MEMBERS, Self::STORM, rng);
+        }
+        if rng.chance(50) {
+            let mut storm = rivals::contest(Millis(1), rng);
+            storm.extend(rivals::contest(Millis(1) + rivals::CONTEST, rng));
+            sort_by_time(&mut storm);
+            return storm;
         }
         // A minority often misses an election, and holds another one in the same epoch. Meanwhile the members
         // of the majority keep crashing.
@@ -160,7 +174,7 @@ impl World for OneLeaderWorld {
     }
 
     /// Usually without faults. Sometimes a majority restarts, and may elect the same leader again, while
-    /// nobody hears the other two candidates.
+    /// nobody hears the other two candidates. Or two [`rivals`] compete for an epoch.
     fn small(rng: &mut Rng) -> Small<Nothing> {
         let mut schedule = Vec::new();
         if rng.chance(20) {
@@ -169,6 +183,8 @@ impl World for OneLeaderWorld {
             schedule.push(fault(at, Disruption::Cut { from, to: Members::ALL, both: false, lasts }));
             let restart = |member| fault(at, Disruption::Crash { member, steps: 0, after: Millis(1) });
             schedule.extend(from.others().among(Self::MEMBERS).map(restart));
+        } else if rng.chance(25) {
+            schedule = rivals::contest(Millis(1), rng);
         }
         Small { schedule, faulty: Members::ALL }
     }
@@ -183,17 +199,19 @@ impl World for OneLeaderWorld {
             return Err(Lost::safe("Never two leaders in one epoch.", seen).with_report(report));
         }
         self.views[by] = Some(leader);
+        self.is_report_erased[by] = false;
         if self.newest[by].is_none_or(|(newest, _)| newest.epoch < epoch) {
             self.newest[by] = Some((leader, context.reports));
         }
         self.update_agreement(context);
-        if self.is_second_death && self.agreed.is_some() {
+        if self.is_last_election && self.agreed.is_some() {
             context.finish();
         }
         Ok(())
     }
 
     fn crashed(&mut self, member: Id, context: &mut Context<Nothing>) {
+        self.is_report_erased[member] |= self.views[member].is_some();
         self.views[member] = None;
         self.newest[member] = None;
         self.update_agreement(context);
@@ -210,9 +228,15 @@ impl World for OneLeaderWorld {
 
     fn woken(&mut self, token: u64, context: &mut Context<Nothing>) -> Result<(), Lost> {
         if token == SECOND_DEATH {
+            if context.is_aimed && self.agreed.is_none() {
+                // There are so many aimed storms that random timeouts will cause repeated split votes in one
+                // of them. So this election gets the time of the next one, and is the last.
+                self.is_last_election = true;
+                return Ok(());
+            }
             let Some((_, leader)) = self.agreed else { return self.end(context) };
             self.check_epoch(leader)?;
-            self.is_second_death = true;
+            self.is_last_election = true;
             context.note("now the new leader crashes permanently, too");
             context.kill(leader.id);
             return Ok(());
@@ -263,16 +287,23 @@ impl World for OneLeaderWorld {
 }
 
 impl OneLeaderWorld {
+    /// Lists what each member says, for a verdict on a missed deadline.
     fn seen(&self, context: &Context<Nothing>) -> String {
         let views = self.views.iter().enumerate().map(|(member, view)| match view {
             _ if !context.up[member] => format!("node {member} is down"),
+            None if self.is_report_erased[member] => {
+                format!("node {member} reported a leader before it crashed, but none since")
+            }
             None => format!("node {member} has reported no leader since it started"),
             Some(Leader { epoch, id }) => format!("node {member} says that node {id} leads in epoch {epoch}"),
         });
-        format!(
-            "{} after the end of the storm:\n{}",
-            context.now.since(context.storm_end),
-            views.collect::<Vec<_>>().join("\n")
-        )
+        let mut lines: Vec<String> = views.collect();
+        // While there is no running leader to report, a missing report is not the cause.
+        let has_leader = self.views.iter().flatten().any(|leader| context.up.get(leader.id) == Some(&true));
+        if has_leader && (0..Self::MEMBERS).any(|member| context.up[member] && self.is_report_erased[member])
+        {
+            lines.push("a crash erases a report, so it must be repeated after the restart".into());
+        }
+        format!("{} after the end of the storm:\n{}", context.now.since(context.storm_end), lines.join("\n"))
     }
 }
