@@ -4,19 +4,22 @@ use design::{Id, Io, Member};
 use serde::{Deserialize, Serialize};
 
 // <exercise 7.10>
-/// A node that notices a death tells all others, three times because messages get lost.
+/// The node that notices a death broadcasts it. It does so three times, because messages get lost.
 #[derive(Default)]
 pub struct Process {
-    /// What is still to be sent: each dead node, as many times as the others will be told of it.
-    tell: Vec<Id>,
+    /// The broadcasts that are still to be sent. A dead node appears once for each of them.
+    pending: Vec<Id>,
 }
 
+/// Announces that a node has died.
 #[derive(Debug, Serialize, Deserialize)]
-pub struct Died(Id);
+pub struct Fail {
+    node: Id,
+}
 
 impl Member for Process {
     type Task = FailureGossip;
-    type Message = Died;
+    type Message = Fail;
     type Disk = ();
 
     fn start(_disk: Option<()>, _io: &mut Io<Self>) -> Self {
@@ -25,17 +28,17 @@ impl Member for Process {
 
     fn request(&mut self, Dead(node): Dead, io: &mut Io<Self>) {
         io.report(Dead(node));
-        self.tell.extend([node; 3]);
+        self.pending.extend([node; 3]);
         self.alarm(io);
     }
 
-    fn message(&mut self, _from: Id, Died(node): Died, io: &mut Io<Self>) {
+    fn message(&mut self, _from: Id, Fail { node }: Fail, io: &mut Io<Self>) {
         io.report(Dead(node));
     }
 
     fn alarm(&mut self, io: &mut Io<Self>) {
-        if let Some(node) = self.tell.pop() {
-            io.others().for_each(|other| io.send(other, Died(node)));
+        if let Some(node) = self.pending.pop() {
+            io.others().for_each(|other| io.send(other, Fail { node }));
             io.alarm(Millis(100));
         }
     }

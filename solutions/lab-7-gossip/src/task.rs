@@ -2,13 +2,15 @@
 //!
 //! There are a hundred nodes and no coordinator. When a node dies, one other node notices: its
 //! [`Member::request`] is called with `Dead(node)`. Every node that learns of the death calls
-//! `io.report(Dead(node))`.
+//! `io.report(Dead(node))`. A crash erases a node's reports, so it must report each death again after a
+//! restart.
 //!
 //! A third of all messages are always lost. Each run begins with a storm: the network is partitioned, and
 //! nodes pause or crash, even the one that has just noticed a death. A crashed node restarts with only the
 //! state that it has saved. A dead node stays dead.
 //!
-//! **The promise.** Five seconds after the storm, every live node knows which nodes have died.
+//! **The promise.** No live node is ever reported dead (*safe*). Five seconds after the storm, every live
+//! node knows which nodes have died (*live*).
 //!
 //! A process uses [`Io`]: `io.send(to, message)`, `io.alarm(after)` (replaces any earlier alarm),
 //! `io.save(&disk)` and `io.report(…)`. After a crash, `start` gets the last save. An `Id` is a number.
@@ -28,9 +30,11 @@ pub struct Process {
     dead: Vec<Id>,
 }
 
-/// All dead nodes that the sender knows. The list only grows, so late or duplicate messages are harmless.
+/// All deaths that the sender knows of. The list only grows, so late or duplicate messages are harmless.
 #[derive(Debug, Serialize, Deserialize)]
-pub struct Knows(Vec<Id>);
+pub struct Gossip {
+    dead: Vec<Id>,
+}
 
 /// How many nodes are notified immediately of a new death. This is enough to reach most nodes quickly.
 const FANOUT: usize = 4;
@@ -39,10 +43,11 @@ const SYNC_INTERVAL: Millis = Millis(500);
 
 impl Member for Process {
     type Task = FailureGossip;
-    type Message = Knows;
+    type Message = Gossip;
     type Disk = Vec<Id>;
 
     fn start(disk: Option<Vec<Id>>, io: &mut Io<Self>) -> Self {
+        // A crash has erased this node's reports, so it repeats them.
         let dead = disk.unwrap_or_default();
         dead.iter().for_each(|node| io.report(Dead(*node)));
         io.alarm(SYNC_INTERVAL);
@@ -53,13 +58,13 @@ impl Member for Process {
         self.learn(vec![node], io);
     }
 
-    fn message(&mut self, from: Id, Knows(theirs): Knows, io: &mut Io<Self>) {
+    fn message(&mut self, from: Id, gossip: Gossip, io: &mut Io<Self>) {
         // Replying lets a node that has missed the news pull it, instead of waiting to be chosen at random.
-        let sender_is_behind = self.dead.iter().any(|node| !theirs.contains(node));
+        let sender_is_behind = self.dead.iter().any(|node| !gossip.dead.contains(node));
         if sender_is_behind {
-            io.send(from, Knows(self.dead.clone()));
+            io.send(from, Gossip { dead: self.dead.clone() });
         }
-        self.learn(theirs, io);
+        self.learn(gossip.dead, io);
     }
 
     fn alarm(&mut self, io: &mut Io<Self>) {
@@ -69,6 +74,7 @@ impl Member for Process {
 }
 
 impl Process {
+    /// Saves, reports and forwards the deaths that this node did not know of.
     fn learn(&mut self, mut news: Vec<Id>, io: &mut Io<Self>) {
         // Only news is forwarded. Otherwise every message would cause several more, without end.
         news.retain(|node| !self.dead.contains(node));
@@ -83,11 +89,13 @@ impl Process {
         self.gossip(FANOUT, io);
     }
 
-    fn gossip(&self, number: usize, io: &mut Io<Self>) {
-        for _ in 0..number {
+    /// Sends the whole list to this many random nodes.
+    fn gossip(&self, peers: usize, io: &mut Io<Self>) {
+        for _ in 0..peers {
             // The offset starts at 1, so that no message is wasted on this node itself.
             let offset = io.random(1..io.members() as u64) as usize;
-            io.send((io.me() + offset) % io.members(), Knows(self.dead.clone()));
+            let peer = (io.me() + offset) % io.members();
+            io.send(peer, Gossip { dead: self.dead.clone() });
         }
     }
 }

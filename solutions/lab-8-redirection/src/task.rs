@@ -7,11 +7,13 @@
 //! `io.report(Answer::Ask(client, node))`. A client without a reply retries every 20 ms. A node may also
 //! store the client's number and reply later.
 //!
-//! **The promise.** No key is lost or duplicated, whatever crashes. Soon after the faults have stopped, all
-//! keys are on the new node, and the old node can be switched off.
+//! **The promise.** No key is lost or duplicated, whatever crashes (*safe*). Soon after the faults have
+//! stopped, all keys are on the new node, and the old node can be switched off (*live*).
 //!
-//! A lost key restarts at 1, and a duplicated key gives the same number to two clients. The network is slow:
-//! a value takes 200 bytes in a message, and a node sends 16 bytes per millisecond.
+//! A key is lost if its value is on no disk any more, or if it restarts at 1. A duplicated key gives the same
+//! number to two clients. No value may exceed the number of requests for its key.
+//!
+//! The network is slow: a value takes 200 bytes in a message, and a node sends 16 bytes per millisecond.
 //!
 //! A process uses [`Io`]: `io.send(to, message)`, `io.alarm(after)` (replaces any earlier alarm),
 //! `io.save(&disk)` and `io.report(…)`. After a crash, `start` gets the last save. An `Id` is a number.
@@ -28,6 +30,7 @@ use serde::{Deserialize, Serialize};
 /// The target fetches the keys one at a time. The source never increments a key after it was fetched, so the
 /// target can safely retry: every reply has the same value.
 pub struct Process {
+    /// The state of each key on this node.
     keys: Vec<KeyState>,
     /// The source of the migration to this node.
     source: Option<Id>,
@@ -36,18 +39,21 @@ pub struct Process {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum KeyState {
     /// The key has not arrived yet.
-    Before,
-    Here(Value),
-    /// That node has fetched the key, with this value.
-    Gone(Value, Id),
+    NotArrived,
+    /// This node serves the key.
+    Owned { value: Value },
+    /// The target has fetched the key, so its value no longer changes here.
+    Migrated { value: Value, target: Id },
 }
 
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Message {
     /// Asks the receiver to start fetching the keys.
-    Come,
-    Fetch(Key),
-    Take(Key, Value),
+    StartImport,
+    /// Asks the source to hand over a key.
+    Fetch { key: Key },
+    /// The reply to `Fetch`. Redis's `MIGRATE` also transfers a key as a `RESTORE`.
+    Restore { key: Key, value: Value },
 }
 
 /// The timeout after which a key is fetched again.
@@ -59,48 +65,49 @@ impl Member for Process {
     type Disk = Vec<KeyState>;
 
     fn start(disk: Option<Vec<KeyState>>, io: &mut Io<Self>) -> Self {
-        let first = if io.me() == 0 { KeyState::Here(Value::default()) } else { KeyState::Before };
-        Process { keys: disk.unwrap_or(vec![first; KEYS]), source: None }
+        let initial =
+            if io.me() == 0 { KeyState::Owned { value: Value::default() } } else { KeyState::NotArrived };
+        Process { keys: disk.unwrap_or(vec![initial; KEYS]), source: None }
     }
 
     fn request(&mut self, request: Request, io: &mut Io<Self>) {
         match request {
             // The operator repeats this request, so a target that has crashed gets the message again.
-            Request::Move(to) => io.send(to, Message::Come),
+            Request::Move(target) => io.send(target, Message::StartImport),
             Request::Incr(client, key) => match self.keys[key] {
-                KeyState::Here(value) => {
+                KeyState::Owned { value } => {
                     // Save before replying, or a crash would give the same number to the next client.
                     let value = value.plus_one();
-                    self.put(key, KeyState::Here(value), io);
+                    self.save_key(key, KeyState::Owned { value }, io);
                     io.report(Answer::Value(client, value));
                 }
-                KeyState::Gone(_, to) => io.report(Answer::Ask(client, to)),
+                KeyState::Migrated { target, .. } => io.report(Answer::Ask(client, target)),
                 // The key is in transit, and the client will retry.
-                KeyState::Before => {}
+                KeyState::NotArrived => {}
             },
         }
     }
 
     fn message(&mut self, from: Id, message: Message, io: &mut Io<Self>) {
         match message {
-            Message::Come => {
+            Message::StartImport => {
                 self.source = Some(from);
                 self.alarm(io);
             }
 
-            // A key that is gone keeps its value, because the `Take` may be lost and the key fetched again.
-            Message::Fetch(key) => {
-                if let KeyState::Here(value) | KeyState::Gone(value, _) = self.keys[key] {
+            // A migrated key keeps its value, because the `Restore` may be lost and the key fetched again.
+            Message::Fetch { key } => {
+                if let KeyState::Owned { value } | KeyState::Migrated { value, .. } = self.keys[key] {
                     // Save first: after a crash, this node must not increment a key that the target has.
-                    self.put(key, KeyState::Gone(value, from), io);
-                    io.send(from, Message::Take(key, value));
+                    self.save_key(key, KeyState::Migrated { value, target: from }, io);
+                    io.send(from, Message::Restore { key, value });
                 }
             }
 
-            Message::Take(key, value) => {
+            Message::Restore { key, value } => {
                 // Ignore a late duplicate: the key may have been incremented or moved on since.
-                if self.keys[key] == KeyState::Before {
-                    self.put(key, KeyState::Here(value), io);
+                if self.keys[key] == KeyState::NotArrived {
+                    self.save_key(key, KeyState::Owned { value }, io);
                     self.alarm(io);
                 }
             }
@@ -110,16 +117,17 @@ impl Member for Process {
     fn alarm(&mut self, io: &mut Io<Self>) {
         // Only one key is in transit at a time. The link is slow, so more would queue up, and their retries
         // would congest it further.
-        let next = self.keys.iter().position(|state| *state == KeyState::Before);
+        let next = self.keys.iter().position(|state| *state == KeyState::NotArrived);
         if let (Some(key), Some(source)) = (next, self.source) {
-            io.send(source, Message::Fetch(key));
+            io.send(source, Message::Fetch { key });
             io.alarm(RETRY);
         }
     }
 }
 
 impl Process {
-    fn put(&mut self, key: Key, state: KeyState, io: &mut Io<Self>) {
+    /// Changes the state of a key, and makes the change durable.
+    fn save_key(&mut self, key: Key, state: KeyState, io: &mut Io<Self>) {
         self.keys[key] = state;
         io.save(&self.keys);
     }

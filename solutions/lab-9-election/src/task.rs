@@ -6,10 +6,11 @@
 //! knows no owner yet may store the request and reply later. A client without a reply may ask again, which
 //! counts as a new request.
 //!
-//! **The promise.** No ticket is sold twice, whichever node dies. Once the faults have stopped, one node owns
-//! the slot, and all clients find it.
+//! **The promise.** No ticket is sold twice, whichever node dies (*safe*). Once the faults have stopped, one
+//! node owns the slot, and all clients find it (*live*).
 //!
-//! Numbers may be skipped, but no ticket is greater than twice the number of requests.
+//! Numbers may be skipped, but a safe design sells no ticket greater than twice the number of requests, and
+//! its counter does not go back when a node dies after the storm.
 //!
 //! A process uses [`Io`]: `io.send(to, message)`, `io.alarm(after)` (replaces any earlier alarm),
 //! `io.save(&disk)` and `io.report(…)`. After a crash, `start` gets the last save. An `Id` is a number.
@@ -27,46 +28,46 @@ use serde::{Deserialize, Serialize};
 /// sell once a majority has entered its epoch, and a ticket is sold once a majority has saved it. Any two
 /// majorities overlap, so the next owner learns of every sold ticket.
 pub struct Process {
-    copy: Copy,
+    state: State,
     /// The last ticket that each node has saved in this epoch. Only the owner uses this.
-    written: Vec<Option<u64>>,
+    acked: Vec<Option<u64>>,
     /// Tickets that a majority has not saved yet, with their clients.
-    waiting: Vec<(u64, Client)>,
+    pending: Vec<(u64, Client)>,
 }
 
+/// What a node saves on its disk.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Copy {
+pub struct State {
+    /// The greatest epoch that the node has seen.
     epoch: u64,
+    /// The counter: the greatest ticket that the node knows of.
     tickets: u64,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Message {
     /// The owner's heartbeat, with its epoch and its counter.
-    Own(Copy),
+    Heartbeat { epoch: u64, tickets: u64 },
     /// The reply: the sender has entered this epoch, and has saved this counter.
-    Written(Copy),
+    Ack { epoch: u64, tickets: u64 },
 }
 
 /// The interval between the owner's heartbeats.
-const HEARTBEAT: Millis = Millis(200);
+const HEARTBEAT_INTERVAL: Millis = Millis(200);
 
 impl Member for Process {
     type Task = LosslessFailover;
     type Message = Message;
-    type Disk = Copy;
+    type Disk = State;
 
-    fn start(disk: Option<Copy>, io: &mut Io<Self>) -> Self {
-        let mut process = Process {
-            copy: disk.unwrap_or_default(),
-            written: vec![None; io.members()],
-            waiting: Vec::new(),
-        };
+    fn start(disk: Option<State>, io: &mut Io<Self>) -> Self {
+        let mut process =
+            Process { state: disk.unwrap_or_default(), acked: vec![None; io.members()], pending: Vec::new() };
 
-        // A restarted owner has lost `written`, so it sells nothing until a majority has replied again.
+        // A restarted owner has lost `acked`, so it sells nothing until a majority has replied again.
         match process.owner(io) == io.me() {
-            true => process.claim(io),
-            false => process.wait(io),
+            true => process.send_heartbeat(io),
+            false => process.reset_election_timeout(io),
         }
         process
     }
@@ -82,32 +83,31 @@ impl Member for Process {
         } else if may_sell {
             // The reply waits for a majority. Otherwise we could crash with the only record of the ticket,
             // and the next owner would sell it again.
-            self.write(Copy { tickets: self.copy.tickets + 1, ..self.copy }, io);
-            self.waiting.push((self.copy.tickets, client));
-            self.claim(io);
+            self.save_state(State { tickets: self.state.tickets + 1, ..self.state }, io);
+            self.pending.push((self.state.tickets, client));
+            self.send_heartbeat(io);
         }
     }
 
     fn message(&mut self, from: Id, message: Message, io: &mut Io<Self>) {
         // This check fences a replaced owner: once a majority ignores it, it can sell no more tickets.
-        let (Message::Own(copy) | Message::Written(copy)) = message;
-        if copy.epoch < self.copy.epoch {
+        let (Message::Heartbeat { epoch, tickets } | Message::Ack { epoch, tickets }) = message;
+        if epoch < self.state.epoch {
             return;
         }
 
         // A new owner may have missed sales, so the greater counter wins, whichever node has it.
-        let tickets = copy.tickets.max(self.copy.tickets);
-        self.write(Copy { epoch: copy.epoch, tickets }, io);
+        self.save_state(State { epoch, tickets: tickets.max(self.state.tickets) }, io);
 
         match message {
-            Message::Own(_) => {
-                io.send(from, Message::Written(self.copy));
-                self.wait(io);
+            Message::Heartbeat { .. } => {
+                io.send(from, Message::Ack { epoch, tickets: self.state.tickets });
+                self.reset_election_timeout(io);
             }
-            Message::Written(_) => {
+            Message::Ack { .. } => {
                 // Replies can arrive out of order, and a late one must not lower the count.
-                self.written[from] = self.written[from].max(Some(copy.tickets));
-                self.sell(io);
+                self.acked[from] = self.acked[from].max(Some(tickets));
+                self.reply_to_clients(io);
             }
         }
     }
@@ -115,61 +115,62 @@ impl Member for Process {
     fn alarm(&mut self, io: &mut Io<Self>) {
         // To replace a silent owner we need no vote, because no other node can claim our next epoch.
         if self.owner(io) != io.me() {
-            let mut epoch = self.copy.epoch + 1;
+            let mut epoch = self.state.epoch + 1;
             while epoch as usize % io.members() != io.me() {
                 epoch += 1;
             }
-            self.write(Copy { epoch, ..self.copy }, io);
+            self.save_state(State { epoch, ..self.state }, io);
         }
-        self.claim(io);
+        self.send_heartbeat(io);
     }
 }
 
 impl Process {
     fn owner(&self, io: &Io<Self>) -> Id {
-        self.copy.epoch as usize % io.members()
+        self.state.epoch as usize % io.members()
     }
 
-    /// Updates and saves the copy. Call this before the copy is sent to any node.
-    fn write(&mut self, copy: Copy, io: &mut Io<Self>) {
+    /// Updates and saves the state. Call this before the state is sent to any node.
+    fn save_state(&mut self, state: State, io: &mut Io<Self>) {
         // Replies from an earlier epoch prove nothing now, because another owner may have sold tickets since.
-        if copy.epoch > self.copy.epoch {
-            self.written.fill(None);
-            self.waiting.clear();
+        if state.epoch > self.state.epoch {
+            self.acked.fill(None);
+            self.pending.clear();
         }
 
-        if copy != self.copy {
-            self.copy = copy;
-            io.save(&self.copy);
+        if state != self.state {
+            self.state = state;
+            io.save(&self.state);
         }
     }
 
     /// Sends the owner's heartbeat. It carries the whole counter, so the next one makes up for a lost one.
-    fn claim(&mut self, io: &mut Io<Self>) {
-        io.others().for_each(|other| io.send(other, Message::Own(self.copy)));
-        io.alarm(HEARTBEAT);
+    fn send_heartbeat(&mut self, io: &mut Io<Self>) {
+        let State { epoch, tickets } = self.state;
+        io.others().for_each(|other| io.send(other, Message::Heartbeat { epoch, tickets }));
+        io.alarm(HEARTBEAT_INTERVAL);
     }
 
-    /// Restarts the election timeout: three heartbeats, plus jitter so that nodes rarely claim at once.
-    fn wait(&mut self, io: &mut Io<Self>) {
-        let jitter = io.random(0..2 * HEARTBEAT.0);
-        io.alarm(Millis(3 * HEARTBEAT.0 + jitter));
+    /// Restarts the election timeout: three heartbeats, plus jitter so that nodes rarely compete.
+    fn reset_election_timeout(&mut self, io: &mut Io<Self>) {
+        let jitter = io.random(0..2 * HEARTBEAT_INTERVAL.0);
+        io.alarm(Millis(3 * HEARTBEAT_INTERVAL.0 + jitter));
     }
 
     /// The greatest ticket that a majority has saved, or `None` if no majority has entered this epoch.
     fn committed(&self, io: &Io<Self>) -> Option<u64> {
-        let mut written = self.written.clone();
-        written[io.me()] = Some(self.copy.tickets);
+        let mut acked = self.acked.clone();
+        acked[io.me()] = Some(self.state.tickets);
 
         // `None` sorts first, and the nodes from this index to the end are the smallest majority.
-        written.sort();
-        written[(io.members() - 1) / 2]
+        acked.sort();
+        acked[(io.members() - 1) / 2]
     }
 
     /// Replies to the clients whose tickets a majority has saved.
-    fn sell(&mut self, io: &mut Io<Self>) {
+    fn reply_to_clients(&mut self, io: &mut Io<Self>) {
         let committed = self.committed(io);
-        self.waiting.retain(|(ticket, client)| {
+        self.pending.retain(|(ticket, client)| {
             let is_sold = Some(*ticket) <= committed;
             if is_sold {
                 io.report(Answer::Ticket(*client, *ticket));

@@ -6,8 +6,9 @@ use crate::{Id, Task};
 #[derive(Debug)]
 pub enum FailureGossip {}
 
-/// The given node has died permanently. The simulator sends this request to the one node that notices. Every
-/// node reports the death as soon as it knows of it, and again after a crash.
+/// The given node has died permanently. This is both the request to the node that notices the death, and the
+/// report of every node that learns of it. A crash erases a node's reports, so it must report each death
+/// again after a restart.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Dead(pub Id);
 

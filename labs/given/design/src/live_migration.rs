@@ -13,7 +13,7 @@ pub enum LiveMigration {}
 /// The number of keys in the slot. The keys are `0..KEYS`.
 pub const KEYS: usize = 6;
 
-/// A client, by its number.
+/// The ID of a client.
 pub type Client = u64;
 /// One of the slot's keys.
 pub type Key = usize;
@@ -27,8 +27,8 @@ pub struct Value(u64);
 pub enum Request {
     /// This client sends `INCR key`.
     Incr(Client, Key),
-    /// An operator asks the old node to move the slot to the given node. The request is repeated during the
-    /// storm, and once after it.
+    /// An operator asks the source to migrate the slot to the given node. The operator repeats this request
+    /// during the storm and once after it, and may also repeat it in the second migration.
     Move(Id),
 }
 
@@ -37,7 +37,7 @@ pub enum Request {
 pub enum Answer {
     /// The key's new value.
     Value(Client, Value),
-    /// The given node has the key. The client retries there.
+    /// An `ASK` redirection: the given node has the key, so the client retries there.
     Ask(Client, Id),
 }
 
@@ -80,7 +80,7 @@ impl fmt::Debug for Value {
 impl fmt::Debug for Request {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Request::Incr(client, key) => write!(f, "client {client} counts key {key}"),
+            Request::Incr(client, key) => write!(f, "client {client} increments key {key}"),
             Request::Move(to) => write!(f, "the slot should move to node {to}"),
         }
     }

@@ -8,10 +8,10 @@ use crate::{Id, Task};
 #[derive(Debug)]
 pub enum LosslessFailover {}
 
-/// A client, by its number.
+/// The ID of a client.
 pub type Client = u64;
 
-/// This client wants a ticket: `INCR tickets`.
+/// This client sends `INCR tickets` to buy a ticket.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct Incr(pub Client);
 
@@ -20,7 +20,7 @@ pub struct Incr(pub Client);
 pub enum Answer {
     /// The client's ticket: the counter's new value.
     Ticket(Client, u64),
-    /// The given node owns the slot. The client retries there.
+    /// A `MOVED` redirection: the given node owns the slot, so the client retries there.
     Moved(Client, Id),
 }
 

@@ -5,6 +5,7 @@
 mod starter;
 
 mod mistakes;
+mod planted;
 mod redis;
 mod reliable_broadcast;
 mod ring;
@@ -16,27 +17,24 @@ use storm::Star::{Lean, Live, Safe};
 use storm::answers::{compare, loses, loses_when_long, loses_when_targeted};
 use storm::tasks::failure_gossip::FailureGossipWorld;
 
+const NEVER_ARRIVES: &str = "The news of a death reaches every live node.";
+const NOT_REPEATED: &str = "and then crashed, which erases its reports";
+
 #[test]
-fn forgetting_a_dead_node_fails_the_safety_criterion() {
-    loses::<FailureGossipWorld>("the starter", launch::<starter::Process>, Safe, "does not say that");
-    loses::<FailureGossipWorld>("news are not saved", launch::<Wrong<NOT_SAVED>>, Safe, "had noticed");
-    loses::<FailureGossipWorld>(
-        "nobody compares",
-        launch::<Wrong<NEVER_COMPARES>>,
-        Safe,
-        "No death is forgotten",
-    );
-    loses::<FailureGossipWorld>(
-        "back without a word",
-        launch::<Wrong<SILENT_RETURN>>,
-        Safe,
-        "does not say that",
-    );
+fn news_that_never_arrives_is_not_live() {
+    loses::<FailureGossipWorld>("the starter", launch::<starter::Process>, Live, "node");
+    loses::<FailureGossipWorld>("deaths are not saved", launch::<Wrong<NOT_SAVED>>, Live, "had noticed");
+    loses::<FailureGossipWorld>("no anti-entropy", launch::<Wrong<NEVER_COMPARES>>, Live, NEVER_ARRIVES);
+}
+
+#[test]
+fn the_verdict_says_when_a_report_is_not_repeated_after_a_restart() {
+    loses::<FailureGossipWorld>("no report in start", launch::<Wrong<SILENT_RETURN>>, Live, NOT_REPEATED);
 }
 
 #[test]
 fn slow_or_costly_designs_fail_the_liveness_or_cost_criterion() {
-    loses::<FailureGossipWorld>("compared too rarely", launch::<Wrong<RARELY>>, Live, "does not say that");
+    loses::<FailureGossipWorld>("compared too rarely", launch::<Wrong<RARELY>>, Live, "does not report that");
     loses::<FailureGossipWorld>("everybody tells everybody", launch::<Wrong<TELLS_ALL>>, Lean, "`News`");
     loses::<FailureGossipWorld>("compared without a pause", launch::<Wrong<RESTLESS>>, Lean, "`News`");
     loses::<FailureGossipWorld>(
@@ -52,8 +50,8 @@ fn targeted_faults_find_bugs_that_random_faults_miss() {
     loses_when_targeted::<FailureGossipWorld>(
         "a message holds at most four deaths",
         launch::<Wrong<FOUR_AT_MOST>>,
-        Safe,
-        "No death is forgotten",
+        Live,
+        NEVER_ARRIVES,
     );
 }
 
@@ -65,17 +63,17 @@ fn reporting_a_live_node_fails_the_safety_criterion() {
 
 #[test]
 fn long_storms_find_designs_that_forget_or_run_out() {
-    let forgotten = "No death is forgotten\nNews(";
+    let forgotten = "reaches every live node\nNews(";
     loses_when_long::<FailureGossipWorld>(
         "a message holds the last ten deaths",
         launch::<Wrong<LAST_TEN>>,
-        Safe,
+        Live,
         forgotten,
     );
     loses_when_long::<FailureGossipWorld>(
         "old news is not passed on",
         launch::<Wrong<EXPIRES>>,
-        Safe,
+        Live,
         forgotten,
     );
 }

@@ -6,7 +6,9 @@ mod starter;
 
 mod copy_first;
 mod mistakes;
+mod planted;
 mod redis;
+mod stuck;
 
 use design::launch;
 use mistakes::{Process as Wrong, *};
@@ -18,7 +20,6 @@ use storm::tasks::live_migration::LiveMigrationWorld;
 #[test]
 fn each_faulty_design_fails_the_expected_criterion() {
     let once = "No key is lost or duplicated.";
-    let at_last = "Soon after the faults have stopped, all keys are on node 1.";
     loses::<LiveMigrationWorld>("the starter", launch::<starter::Process>, Safe, once);
     loses::<LiveMigrationWorld>(
         "counted until it has gone",
@@ -35,8 +36,6 @@ fn each_faulty_design_fails_the_expected_criterion() {
         Safe,
         "No key has a greater value",
     );
-    loses::<LiveMigrationWorld>("sent once", launch::<Wrong<SENT_ONCE>>, Live, at_last);
-    loses::<LiveMigrationWorld>("confirmed, but not saved", launch::<Wrong<NOT_SAVED>>, Live, at_last);
     loses::<LiveMigrationWorld>(
         "retries fill the link",
         launch::<Wrong<HASTY_RETRIES>>,
@@ -49,6 +48,19 @@ fn each_faulty_design_fails_the_expected_criterion() {
         Lean,
         "`Take` in transit",
     );
+}
+
+#[test]
+fn a_key_that_is_on_no_disk_is_not_safe() {
+    let on_disk = "Every key is always on some node's disk.";
+    loses::<LiveMigrationWorld>("sent once", launch::<Wrong<SENT_ONCE>>, Safe, on_disk);
+    loses::<LiveMigrationWorld>("confirmed, but not saved", launch::<Wrong<NOT_SAVED>>, Safe, on_disk);
+}
+
+#[test]
+fn a_stuck_key_is_not_lost_even_if_it_is_saved_as_a_plain_number() {
+    let moved = "all keys are on node 1\nFrozen";
+    loses::<LiveMigrationWorld>("frozen forever", launch::<stuck::Process>, Live, moved);
 }
 
 #[test]

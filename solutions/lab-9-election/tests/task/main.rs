@@ -5,6 +5,7 @@
 mod starter;
 
 mod odd_even;
+mod planted;
 mod redis;
 mod vote_per_ticket;
 mod votes;

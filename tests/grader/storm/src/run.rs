@@ -539,6 +539,7 @@ impl<W: World> Play<'_, W> {
                     self.hosts[member].disk_text = text;
                 }
                 self.count(&bytes);
+                self.world.saved(member, &bytes);
                 self.hosts[member].disk = Some(bytes);
                 Ok(())
             }

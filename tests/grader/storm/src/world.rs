@@ -147,6 +147,9 @@ pub trait World: Default {
         None
     }
 
+    /// Called when a member has replaced the contents of its disk.
+    fn saved(&mut self, _member: Id, _bytes: &[u8]) {}
+
     /// Called when a member has crashed. Its earlier reports no longer count.
     fn crashed(&mut self, _member: Id, _context: &mut Context<RequestOf<Self>>) {}
 

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use core_types::{Broken, Millis, Rng};
+use core_types::{Millis, Rng};
 use design::Id;
 use design::failure_gossip::{Dead, FailureGossip};
 
@@ -10,8 +10,8 @@ use crate::cost::{Evidence, Measured, Span};
 use crate::disruption::sort_by_time;
 use crate::targeted::{fault, harden, isolate};
 use crate::{
-    Act, Context, Disruption, DisruptionMix, Figure, Judged, Limits, Lost, Members, Meter, Small, Star,
-    Timed, World,
+    Act, Context, Disruption, DisruptionMix, Figure, Judged, Limits, Lost, Members, Meter, Small, Timed,
+    World,
 };
 
 /// A hundred nodes, some of which die in the storm. Each death has one witness, which is replaced if it dies.
@@ -21,6 +21,8 @@ pub struct FailureGossipWorld {
     deaths: BTreeMap<Id, Id>,
     /// The current reports, as (dead node, reporting node).
     reports: BTreeSet<(Id, Id)>,
+    /// The reports that a crash has erased at some time, in the same form.
+    erased: BTreeSet<(Id, Id)>,
     /// The violation found at the five-second deadline, if any.
     late: Option<Lost>,
     /// The bytes sent by the busiest node.
@@ -39,10 +41,17 @@ const DEADLINE: Millis = Millis(10_000);
 const NOTICED: Millis = Millis(200);
 /// The number of neighbouring nodes that die together in some targeted storms.
 const RACK: usize = 6;
+/// How long a witness is cut off in some targeted storms, and the most deaths that it notices meanwhile.
+const ISOLATION: Millis = Millis(1000);
+const MAX_UNTOLD: u64 = 4;
 /// The number of deaths in a long storm, one each second.
 const LONG_DEATHS: usize = 20;
 /// The wake-up token for the deadline. Any other token is a dead node that may need a new witness.
 const ALL_SHOULD_KNOW: u64 = 1000;
+
+const IN_TIME_RULE: &str = "Five seconds after the storm, every live node knows which nodes have died.";
+const ARRIVAL_RULE: &str = "The news of a death reaches every live node.";
+const RESTART_RULE: &str = "After a restart, a node reports each death again.";
 
 impl Judged for FailureGossip {
     type World = FailureGossipWorld;
@@ -102,14 +111,11 @@ impl World for FailureGossipWorld {
 
     fn targeted(rng: &mut Rng) -> Vec<Timed<Dead>> {
         let mut storm = Self::schedule(rng);
-        if rng.chance(60) {
+        if rng.chance(50) {
             return harden(storm, 0..Self::MEMBERS, Self::STORM, rng);
         }
-        // A rack fails instead, and the nodes of the next rack notice.
         storm.retain(|timed| matches!(timed.act, Act::Disruption(_)));
-        let (first, at) = (rng.below(Self::MEMBERS as u64) as Id, Millis(rng.below(Self::STORM.0 - 1000)));
-        let death = |node| Act::Request((node + RACK) % Self::MEMBERS, Dead(node % Self::MEMBERS));
-        storm.extend((first..first + RACK).map(|node| Timed { at, act: death(node) }));
+        storm.extend(if rng.chance(30) { rack_failure(rng) } else { isolated_witness(rng) });
         sort_by_time(&mut storm);
         storm
     }
@@ -131,14 +137,30 @@ impl World for FailureGossipWorld {
         storm
     }
 
-    /// One or two deaths.
+    /// One to three deaths. Often one node witnesses several of them, or is told of the same death twice.
     fn small(rng: &mut Rng) -> Small<Dead> {
+        let mut nodes = shuffled_nodes(rng);
+        let (mut witness, mut at) = (nodes.remove(0), Millis(rng.between(300, 600)));
         let mut schedule = Vec::new();
-        for number in 1..=rng.between(1, 2) {
-            let node = rng.below(Self::MEMBERS as u64) as Id;
-            let act = Act::Request((node + 1) % Self::MEMBERS, Dead(node));
-            schedule.push(Timed { at: Millis(300 * number + rng.below(300)), act });
+        for _ in 0..rng.between(1, 3) {
+            let node = nodes.remove(0);
+            schedule.push(notice(at, witness, node));
+            if rng.chance(25) {
+                schedule.push(notice(at + Millis(rng.below(300)), witness, node));
+            }
+            // The next death comes either before this news can spread, or after it has.
+            at += Millis(if rng.chance(50) { rng.below(5) } else { rng.between(100, 500) });
+            if rng.chance(40) {
+                witness = nodes.remove(0);
+            }
         }
+        if rng.chance(25) {
+            // Copies of the first messages arrive at any time until shortly after the storm.
+            let until = Millis(rng.between(at.0, Self::STORM.0 + 1000));
+            let hold = Disruption::Hold { from: Members::ALL, to: Members::ALL, lasts: Millis(100), until };
+            schedule.push(fault(schedule[0].at, hold));
+        }
+        sort_by_time(&mut schedule);
         Small { schedule, faulty: Members::ALL }
     }
 
@@ -155,7 +177,7 @@ impl World for FailureGossipWorld {
 
     fn reported(&mut self, by: Id, Dead(member): Dead, context: &mut Context<Dead>) -> Result<(), Lost> {
         if !self.deaths.contains_key(&member) {
-            let seen = format!("{} says that {} is dead", Self::name(by), Self::name(member));
+            let seen = format!("{} reports that {} is dead", Self::name(by), Self::name(member));
             return Err(Lost::safe("No live node is reported dead.", seen).about([by]));
         }
         self.reports.insert((member, by));
@@ -166,7 +188,7 @@ impl World for FailureGossipWorld {
     }
 
     fn crashed(&mut self, member: Id, _: &mut Context<Dead>) {
-        self.reports.retain(|(_, by)| *by != member);
+        self.erased.extend(self.reports.extract_if(.., |(_, by)| *by == member));
     }
 
     fn calm(&mut self, context: &mut Context<Dead>) {
@@ -179,7 +201,7 @@ impl World for FailureGossipWorld {
             self.busiest = context.lines.iter().position(|line| line.bytes == self.bytes).unwrap_or_default();
             self.all_bytes = context.meter.bytes;
             self.counted_at = context.now;
-            self.late = self.unaware(context);
+            self.late = self.unaware(context).map(|gap| gap.violation(IN_TIME_RULE, context));
             if self.late.is_none() {
                 context.finish();
             }
@@ -196,13 +218,10 @@ impl World for FailureGossipWorld {
     }
 
     fn end(&self, context: &Context<Dead>) -> Result<(), Lost> {
-        match (self.unaware(context), &self.late) {
-            (Some(lost), _) => {
-                let rule = "No death is forgotten: sooner or later every node learns of it.".into();
-                Err(Lost { star: Star::Safe, broken: Broken { rule, ..lost.broken }, ..lost })
-            }
-            (None, Some(late)) => Err(late.clone()),
-            (None, None) => Ok(()),
+        match self.unaware(context) {
+            Some(gap) if gap.has_restarted => Err(gap.unrepeated_report(context)),
+            Some(gap) => Err(gap.violation(ARRIVAL_RULE, context)),
+            None => self.late.clone().map_or(Ok(()), Err),
         }
     }
 
@@ -219,33 +238,108 @@ impl World for FailureGossipWorld {
 }
 
 impl FailureGossipWorld {
-    /// Returns a violation if some running node does not report some dead node.
-    fn unaware(&self, context: &Context<Dead>) -> Option<Lost> {
-        self.deaths.iter().find_map(|(dead, witness)| {
-            let up = (0..Self::MEMBERS).filter(|id| context.up[*id]);
-            let (know, do_not): (Vec<Id>, Vec<Id>) = up.partition(|id| self.reports.contains(&(*dead, *id)));
-            let unaware = *do_not.first()?;
-            let lost = |by: Id, seen: String| {
-                let since = context.now.since(context.storm_end);
-                Lost::live(
-                    "Five seconds after the storm, every live node knows which nodes have died.",
-                    format!("{since} after the storm, {seen}"),
-                )
-                .about([by])
-            };
-            let (dead, number) = (Self::name(*dead), know.len());
-            // If the news has hardly spread, show the witness's events.
-            Some(if number < 10 {
-                let by = Self::name(*witness);
-                let all = number + do_not.len();
-                lost(
-                    *witness,
-                    format!("{number} of {all} nodes have heard that {dead} is dead; {by} had noticed it"),
-                )
-            } else {
-                let by = Self::name(unaware);
-                lost(unaware, format!("{by} does not say that {dead} is dead; {number} nodes do"))
-            })
+    /// A death that some running node does not report. If possible, it is one that a node has reported
+    /// before a crash, because the timeline alone would suggest that this node knows of it.
+    fn unaware(&self, context: &Context<Dead>) -> Option<Gap> {
+        let is_missing = |report: &(Id, Id)| context.up[report.1] && !self.reports.contains(report);
+        let unrepeated = self.erased.iter().copied().find(is_missing);
+        let mut all = self.deaths.keys().flat_map(|dead| (0..Self::MEMBERS).map(|node| (*dead, node)));
+        let (dead, node) = unrepeated.or_else(|| all.find(is_missing))?;
+        Some(Gap {
+            dead,
+            witness: self.deaths[&dead],
+            node,
+            has_restarted: unrepeated.is_some(),
+            aware: self.reports.range((dead, 0)..(dead + 1, 0)).count(),
+            running: context.up.iter().filter(|is_up| **is_up).count(),
         })
     }
+}
+
+/// A death that not all running nodes report.
+struct Gap {
+    dead: Id,
+    witness: Id,
+    /// One of the nodes that do not report it.
+    node: Id,
+    /// Whether that node had reported the death before a crash.
+    has_restarted: bool,
+    /// How many of the running nodes report it.
+    aware: usize,
+    running: usize,
+}
+
+impl Gap {
+    fn violation(&self, rule: &str, context: &Context<Dead>) -> Lost {
+        let Gap { dead, witness, node, aware, running, .. } = *self;
+        // If the news has hardly spread, show the witness's events.
+        let (about, seen) = if aware < 10 {
+            let count = format!("{aware} of {running} nodes report that node {dead} is dead");
+            (witness, format!("{count}; node {witness} had noticed it"))
+        } else {
+            (node, format!("node {node} does not report that node {dead} is dead; {aware} nodes do"))
+        };
+        let since = context.now.since(context.storm_end);
+        Lost::live(rule, format!("{since} after the storm, {seen}")).about([about])
+    }
+
+    fn unrepeated_report(&self, context: &Context<Dead>) -> Lost {
+        let Gap { dead, node, .. } = *self;
+        let since = context.now.since(context.storm_end);
+        let seen = format!(
+            "node {node} reported that node {dead} is dead, and then crashed, which erases its reports\n\
+             {since} after the storm, it has not reported that death again"
+        );
+        Lost::live(RESTART_RULE, seen).about([node])
+    }
+}
+
+/// At this time, `node` dies and `witness` notices.
+fn notice(at: Millis, witness: Id, node: Id) -> Timed<Dead> {
+    Timed { at, act: Act::Request(witness, Dead(node)) }
+}
+
+/// All nodes in a random order, so that any node can be the witness of any other.
+fn shuffled_nodes(rng: &mut Rng) -> Vec<Id> {
+    let mut nodes: Vec<Id> = (0..FailureGossipWorld::MEMBERS).collect();
+    for last in 1..nodes.len() {
+        nodes.swap(last, rng.between(0, last as u64) as usize);
+    }
+    nodes
+}
+
+/// A rack fails. Either the nodes of the next rack notice one death each, or one of them notices all.
+fn rack_failure(rng: &mut Rng) -> Vec<Timed<Dead>> {
+    let members = FailureGossipWorld::MEMBERS;
+    let first = rng.below(members as u64) as Id;
+    let at = Millis(rng.below(FailureGossipWorld::STORM.0 - 1000));
+    let has_one_witness = rng.chance(50);
+    let death = |node: Id| {
+        let witness = RACK + if has_one_witness { first } else { node };
+        notice(at, witness % members, node % members)
+    };
+    (first..first + RACK).map(death).collect()
+}
+
+/// A witness notices several deaths while it is cut off, and usually restarts before it can tell anybody.
+/// Then only its disk has the news, however soon the design sends it.
+fn isolated_witness(rng: &mut Rng) -> Vec<Timed<Dead>> {
+    let mut nodes = shuffled_nodes(rng);
+    let (witness, start) = (nodes.remove(0), Millis(rng.between(500, 1000)));
+    let mut storm = vec![isolate(witness, start, ISOLATION)];
+    if rng.chance(50) {
+        // The witness has spread other news before. The replies to that arrive again while it is cut off.
+        storm.push(notice(Millis(1), witness, nodes.remove(0)));
+        let until = start + Millis(rng.below(ISOLATION.0));
+        let hold = Disruption::Hold { from: Members::ALL, to: Members::one(witness), lasts: start, until };
+        storm.push(fault(Millis::ZERO, hold));
+    }
+    for node in nodes.into_iter().take(rng.between(2, MAX_UNTOLD) as usize) {
+        storm.push(notice(start + Millis(rng.below(ISOLATION.0 / 2)), witness, node));
+    }
+    for _ in 0..rng.between(0, 2) {
+        let at = start + Millis(rng.between(ISOLATION.0 / 4, ISOLATION.0 - 1));
+        storm.push(fault(at, Disruption::Crash { member: witness, steps: 0, after: Millis(1) }));
+    }
+    storm
 }

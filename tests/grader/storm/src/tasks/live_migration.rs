@@ -1,6 +1,8 @@
 //! Task 8: a slot is migrated while clients use it, and no key is lost or duplicated.
 
-use std::collections::BTreeMap;
+mod disk;
+
+use std::collections::{BTreeMap, VecDeque};
 
 use core_types::{Millis, Rng};
 use design::Id;
@@ -13,6 +15,7 @@ use crate::{
     Act, Context, Disruption, DisruptionMix, Figure, Judged, Limits, Lost, Members, Meter, Small, Timed,
     World,
 };
+use disk::Disk;
 
 /// A slot moves from node 0 to node 1 during the storm, and to node 2 after it. Clients ask the old owner
 /// first. After a long storm, node 0 is switched off before any client asks, so no request can help a key
@@ -21,9 +24,15 @@ use crate::{
 pub struct LiveMigrationWorld {
     /// The first reply for each key and value.
     first_replies: BTreeMap<(Key, u64), Reply>,
+    /// The greatest value that each key has reached.
+    latest: [Option<Latest>; KEYS],
+    /// The last save of each node, even if the node is switched off.
+    disks: [Disk; LiveMigrationWorld::MEMBERS],
     /// The number of requests for each key.
     requests: BTreeMap<Key, u64>,
     clients: BTreeMap<Client, Visit>,
+    /// The clients of an aimed storm that will retry once, unless they have a reply by then.
+    retries: VecDeque<Client>,
     /// How many keys have been probed, one at a time, since the migration should have finished.
     asked_for: usize,
     /// Whether node 0 has been switched off.
@@ -43,6 +52,20 @@ struct Reply {
     at: Millis,
     /// The number of its report.
     report: usize,
+}
+
+/// A key's greatest value so far.
+struct Latest {
+    value: u64,
+    reply: Reply,
+    /// The disk of the replying node, at the time of the reply.
+    disk: Disk,
+}
+
+impl Reply {
+    fn describe(self, key: Key, value: u64) -> String {
+        format!("{}: node {} incremented key {key} to {value} for client {}", self.at, self.by, self.to)
+    }
 }
 
 /// The progress of one client's request.
@@ -74,11 +97,22 @@ const LONG_CLIENTS: u64 = 600;
 const HOT_KEYS: u64 = 2;
 /// The interval between new clients during the second migration.
 const PACE: Millis = Millis(20);
+/// In a targeted storm, all keys are requested at this interval while the second migration begins. So a key
+/// that is in a wrong state for only a moment still meets a client.
+const SWEEP_PACE: Millis = Millis(30);
+const SWEEPS: u64 = 6;
+/// When the second migration begins, unless the storm is a long one.
+const SECOND_MOVE: Millis = Millis(LiveMigrationWorld::STORM.0 + SETTLES.0 + KEYS as u64 * TIMEOUT.0);
+/// How often each key is incremented before some storms. A disk has other small numbers, such as the length
+/// of a list, so the loss of a smaller value cannot be shown.
+const WARM_UP: u64 = KEYS as u64 + 2;
 
 /// Wake-up tokens. Tokens above these are client numbers: that client should retry.
 const ORDER: u64 = 0;
 const ASK_FOR_ALL: u64 = 1;
 const NEXT_CLIENT: u64 = 2;
+const SWEEP: u64 = 3;
+const RETRY_IN_STORM: u64 = 4;
 
 impl LiveMigrationWorld {
     /// The source and the target of the current migration.
@@ -119,11 +153,11 @@ impl LiveMigrationWorld {
         }
         let first = *self.first_replies.entry((key, value)).or_insert(reply);
         if (first.by, first.to) != (by, to) {
-            let line = |Reply { by, to, at, .. }| {
-                format!("{at}: node {by} raised key {key} to {value} for client {to}")
-            };
-            let seen = format!("{}\n{}", line(first), line(reply));
+            let seen = format!("{}\n{}", first.describe(key, value), reply.describe(key, value));
             return Err(Lost::safe("No key is lost or duplicated.", seen).with_report(first.report));
+        }
+        if self.latest[key].as_ref().is_none_or(|latest| latest.value < value) {
+            self.latest[key] = Some(Latest { value, reply, disk: self.disks[by].clone() });
         }
         if self.left_at.is_some() && visit.reply.is_none() {
             let span = Span::new(visit.since, at).ended_by(report);
@@ -149,9 +183,78 @@ impl LiveMigrationWorld {
             Some(Reply { by, .. }) => format!("found it at node {by}"),
             None => "got no answer".into(),
         };
-        let promise = format!("Soon after the faults have stopped, all keys are on node {to}.");
-        Err(Lost::live(promise, format!("client {client} wanted key {key}{path}, and {end}")))
+        let seen = format!("client {client} asked for key {key}{path}, and {end}");
+        if reply.is_none() {
+            self.check_disks(*key, &seen)?;
+        }
+        Err(Lost::live(format!("Soon after the faults have stopped, all keys are on node {to}."), seen))
     }
+
+    /// Checks that a key which no node serves is at least still on a disk. `symptom` is what its client saw.
+    ///
+    /// A number on a disk does not say which key it belongs to, so the numbers are counted: if three keys
+    /// have reached 9 or more, the disks must hold three such numbers.
+    fn check_disks(&self, key: Key, symptom: &str) -> Result<(), Lost> {
+        // A value counts only if it was visible on the disk when the node replied. Otherwise the design may
+        // save it in a form that we cannot read.
+        let was_saved = |latest: &&Latest| latest.disk.numbers().contains(&latest.value);
+        let Some(&Latest { value, reply, .. }) = self.latest[key].as_ref().filter(was_saved) else {
+            return Ok(());
+        };
+        let saved_keys = self.latest.iter().flatten().filter(was_saved);
+        let needed = saved_keys.filter(|latest| latest.value >= value).count();
+        let found = self.disks.iter().flat_map(Disk::numbers).filter(|number| *number >= value).count();
+        if found >= needed {
+            return Ok(());
+        }
+        let finding = if found == 0 {
+            "no disk holds that value any more, or a greater one".to_string()
+        } else {
+            format!(
+                "{needed} keys have reached {value} or more, but all disks together hold only {found} of them"
+            )
+        };
+        let seen = format!("{}\n{symptom}\n{finding}", reply.describe(key, value));
+        Err(Lost::safe("Every key is always on some node's disk.", seen).with_report(reply.report))
+    }
+
+    /// Repeats the request of a client that has no reply. Returns whether it did.
+    fn retry(&mut self, client: Client, context: &mut Context<Request>) -> bool {
+        let Some(&Visit { key, reply: None, .. }) = self.clients.get(&client) else { return false };
+        self.ask(client, key, context);
+        true
+    }
+}
+
+/// Increments each key several times before anything else happens.
+fn warm_up() -> impl Iterator<Item = Timed<Request>> {
+    (0..WARM_UP * KEYS as u64).map(|index| {
+        let incr = Request::Incr(CLIENTS + 1 + index, index as Key % KEYS);
+        Timed { at: Millis::ZERO, act: Act::Request(0, incr) }
+    })
+}
+
+/// Holds back copies of the messages from `at` until the next order, and delivers them in a later phase. They
+/// never arrive while the keys are probed, because those clients expect a network without faults.
+fn late_copies(at: Millis, rng: &mut Rng) -> Timed<Request> {
+    let until = match rng.below(4) {
+        // In the rest of the storm, or soon after it.
+        0 => Millis(rng.between(at.0, LiveMigrationWorld::STORM.0 + SETTLES.0 / 2)),
+        // While the keys are in transit again. That is a short phase, so it gets most of the tries.
+        1 | 2 => SECOND_MOVE + Millis(rng.below(SWEEPS * SWEEP_PACE.0)),
+        // Usually after the keys have left node 1.
+        _ => SECOND_MOVE + Millis(rng.below(QUIET_MOVE.0 / 2)),
+    };
+    fault(at, Disruption::Hold { from: Members::ALL, to: Members::ALL, lasts: ORDERS, until })
+}
+
+/// All messages arrive twice, and one node pauses early in the migration, so that it then handles many retries
+/// at once. A design that sends again for each duplicate multiplies these with every round trip.
+fn duplicate_burst(rng: &mut Rng) -> [Timed<Request>; 2] {
+    let double =
+        Disruption::Double { from: Members::ALL, to: Members::ALL, lasts: LiveMigrationWorld::STORM };
+    let pause = Disruption::Pause { member: rng.below(2) as Id, lasts: Millis(rng.between(500, 1500)) };
+    [fault(Millis::ZERO, double), fault(MOVES_AT + Millis(rng.between(1, 30)), pause)]
 }
 
 /// The operator's commands during the storm.
@@ -229,7 +332,18 @@ impl World for LiveMigrationWorld {
     }
 
     fn targeted(rng: &mut Rng) -> Vec<Timed<Request>> {
-        harden(Self::schedule(rng), 0..2, Self::STORM, rng)
+        let mut schedule = harden(Self::schedule(rng), 0..2, Self::STORM, rng);
+        if rng.chance(25) {
+            schedule.retain(|timed| timed.request().is_some());
+            schedule.extend(duplicate_burst(rng));
+        } else if rng.chance(60) {
+            schedule.push(late_copies(MOVES_AT, rng));
+        }
+        if rng.chance(50) {
+            schedule.splice(..0, warm_up());
+        }
+        sort_by_time(&mut schedule);
+        schedule
     }
 
     /// The target is down, or the link fails during the migration, or only the target's messages are lost.
@@ -261,12 +375,16 @@ impl World for LiveMigrationWorld {
             let incr = Request::Incr(client, (first + client) as Key % KEYS);
             schedule.push(Timed { at: Millis(client * pace), act: Act::Request(0, incr) });
         }
-        if rng.chance(25) {
-            // Copies of the first migration's messages arrive during the second.
-            let (from, to) = (Members::one(0), Members::one(1));
-            let second = Self::STORM + SETTLES + Millis(KEYS as u64 * TIMEOUT.0);
-            let until = second + Millis(rng.below(QUIET_MOVE.0 / 2));
-            schedule.push(fault(MOVES_AT, Disruption::Hold { from, to, lasts: ORDERS, until }));
+        if rng.chance(30) {
+            // The operator repeats the order while the first keys are in transit.
+            let at = MOVES_AT + Millis(rng.below(60));
+            schedule.push(Timed { at, act: Act::Request(0, Request::Move(1)) });
+        }
+        if rng.chance(30) {
+            schedule.splice(..0, warm_up());
+        }
+        if rng.chance(30) {
+            schedule.push(late_copies(MOVES_AT, rng));
         }
         sort_by_time(&mut schedule);
         Small { schedule, faulty: Members::from_iter(0..2) }
@@ -276,8 +394,16 @@ impl World for LiveMigrationWorld {
         if let Request::Incr(client, key) = *request {
             *self.requests.entry(key).or_default() += 1;
             let new = Visit { key, since: context.now, sent_to: Vec::new(), reply: None };
+            if context.is_aimed && context.now < context.storm_end && !self.clients.contains_key(&client) {
+                self.retries.push_back(client);
+                context.wake(RETRY, RETRY_IN_STORM);
+            }
             self.clients.entry(client).or_insert(new);
         }
+    }
+
+    fn saved(&mut self, node: Id, bytes: &[u8]) {
+        self.disks[node] = Disk::new(bytes);
     }
 
     fn reported(&mut self, by: Id, answer: Answer, context: &mut Context<Request>) -> Result<(), Lost> {
@@ -328,6 +454,11 @@ impl World for LiveMigrationWorld {
                     if context.is_targeted {
                         // The target must recover without the source.
                         context.restart(next);
+                        (1..=SWEEPS).for_each(|sweep| context.wake(Millis(sweep * SWEEP_PACE.0), SWEEP));
+                        if context.rng.chance(50) {
+                            let delay = Millis(context.rng.below(SWEEPS * SWEEP_PACE.0));
+                            context.wake(delay, ORDER);
+                        }
                     }
                     self.left_at = Some(context.now);
                     self.asked_for = 0;
@@ -340,15 +471,22 @@ impl World for LiveMigrationWorld {
                 let key = context.rng.below(KEYS as u64) as Key;
                 let client = self.visit(key, context);
                 context.wake(RETRY, client);
-                // Stop adding clients once the source has redirected fifty clients in a row.
-                let last = self.empty_at.max(self.left_at.unwrap_or_default()) + Millis(50 * PACE.0);
+                // Stop adding clients once the source has redirected many in a row. An aimed storm measures
+                // no waiting times, so it needs fewer.
+                let redirected = if context.is_aimed { 15 } else { 50 };
+                let last = self.empty_at.max(self.left_at.unwrap_or_default()) + Millis(redirected * PACE.0);
                 if context.now < last && self.asked_for == 0 {
                     context.wake(PACE, NEXT_CLIENT);
                 }
             }
+            SWEEP => (0..KEYS).for_each(|key| _ = self.visit(key, context)),
+            RETRY_IN_STORM => {
+                if let Some(client) = self.retries.pop_front() {
+                    self.retry(client, context);
+                }
+            }
             client => {
-                if let Some(Visit { key, reply: None, .. }) = self.clients.get(&client) {
-                    self.ask(client, *key, context);
+                if self.retry(client, context) {
                     context.wake(RETRY, client);
                 }
             }

@@ -78,6 +78,8 @@ const POWER_FAILURES: u64 = 8;
 const PARTIAL_CUTS: u64 = 3;
 /// The time between two bursts of clients, in a targeted storm.
 const BURST: Millis = Millis(400);
+/// How long each node is cut off in some targeted storms. A lean design elects another owner in this time.
+const ABSENCE: Millis = Millis(1800);
 
 /// Wake-up tokens. Tokens below these are node IDs: a client should now send a request to that node.
 const ALL_HAVE_TICKETS: u64 = LosslessFailoverWorld::MEMBERS as u64;
@@ -100,10 +102,7 @@ impl LosslessFailoverWorld {
     fn check_limit(&self, ticket: u64, sale: Sale) -> Result<(), Lost> {
         let (by, requests) = (sale.by, self.requests);
         if ticket > 2 * requests {
-            let seen = format!(
-                "{}: node {by} sold ticket {ticket} when only {requests} had been asked for",
-                sale.at
-            );
+            let seen = format!("{}: node {by} sold ticket {ticket} after only {requests} requests", sale.at);
             return Err(Lost::safe("No ticket is greater than twice the number of requests.", seen));
         }
         Ok(())
@@ -172,6 +171,38 @@ fn partial_cut(third: Id, lasts: Millis) -> Disruption {
     Disruption::Cut { from, to, both: true, lasts }
 }
 
+/// Holds back copies of the messages of one second, and delivers them in a later phase: in the storm, soon
+/// after it, or while the owner's successor is chosen. They never arrive while the first probe clients wait,
+/// because those do not retry.
+fn late_copies(rng: &mut Rng) -> Timed<Incr> {
+    let storm = LosslessFailoverWorld::STORM;
+    let at = Millis(rng.below(storm.0 / 2));
+    let death = storm + SETTLES + Millis(ALL_HAVE_TICKETS * TIMEOUT.0);
+    let until = if rng.chance(50) {
+        Millis(rng.between(at.0, storm.0 + SETTLES.0 / 4))
+    } else {
+        death + Millis(rng.between(1, 1500))
+    };
+    fault(at, Disruption::Hold { from: Members::ALL, to: Members::ALL, lasts: Millis(1000), until })
+}
+
+/// Each node in turn restarts and is cut off, while the other two go on selling. Near the end of its absence,
+/// it gets copies of all messages that were sent to it before, such as the votes of an earlier election.
+fn stale_returns(rng: &mut Rng) -> Vec<Timed<Incr>> {
+    let first = rng.below(LosslessFailoverWorld::MEMBERS as u64) as Id;
+    let mut faults = Vec::new();
+    for turn in 0..LosslessFailoverWorld::MEMBERS {
+        let member = (first + turn) % LosslessFailoverWorld::MEMBERS;
+        let at = Millis(1500 + turn as u64 * (ABSENCE.0 + 300));
+        let until = at + Millis(rng.between(ABSENCE.0 * 3 / 4, ABSENCE.0));
+        let hold = Disruption::Hold { from: Members::ALL, to: Members::one(member), lasts: at, until };
+        faults.push(fault(Millis::ZERO, hold));
+        faults.push(fault(at, Disruption::Crash { member, steps: 0, after: Millis(1) }));
+        faults.push(isolate(member, at, ABSENCE));
+    }
+    faults
+}
+
 impl Judged for LosslessFailover {
     type World = LosslessFailoverWorld;
 }
@@ -237,11 +268,19 @@ impl World for LosslessFailoverWorld {
             let requests = schedule.iter_mut().filter(|timed| matches!(timed.act, Act::Request(..)));
             requests.for_each(|timed| timed.at.0 -= timed.at.0 % BURST.0);
         }
-        if rng.chance(50) {
-            return harden(schedule, 0..Self::MEMBERS, Self::STORM, rng);
+        if rng.chance(35) {
+            let mut schedule = harden(schedule, 0..Self::MEMBERS, Self::STORM, rng);
+            schedule.push(late_copies(rng));
+            sort_by_time(&mut schedule);
+            return schedule;
+        }
+        schedule.retain(|timed| matches!(timed.act, Act::Request(..)));
+        if rng.chance(30) {
+            schedule.extend(stale_returns(rng));
+            sort_by_time(&mut schedule);
+            return schedule;
         }
         // From the start, two nodes are partitioned from each other, and the third node keeps crashing.
-        schedule.retain(|timed| matches!(timed.act, Act::Request(..)));
         let (member, lasts) = (rng.below(Self::MEMBERS as u64) as Id, Self::STORM);
         let faults = [partial_cut(member, lasts), Disruption::CrashRepeatedly { member, lasts }];
         faults.into_iter().map(|disruption| fault(Millis::ZERO, disruption)).chain(schedule).collect()
@@ -281,7 +320,16 @@ impl World for LosslessFailoverWorld {
             // Two owners compete for the third node.
             schedule
                 .push(fault(Millis::ZERO, partial_cut(rng.below(Self::MEMBERS as u64) as Id, Millis(4000))));
+        } else if rng.chance(10) {
+            schedule.push(late_copies(rng));
         }
+        if rng.chance(20) {
+            // Each client repeats its request at once, so that two sales are in flight together.
+            let repeated: Vec<_> =
+                schedule.iter().filter(|timed| timed.request().is_some()).cloned().collect();
+            schedule.extend(repeated);
+        }
+        sort_by_time(&mut schedule);
         Small { schedule, faulty: Members::ALL }
     }
 

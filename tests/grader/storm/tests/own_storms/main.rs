@@ -110,7 +110,7 @@ storm!(thirty_replicas, starter_3, solution_3, breaks "A replica's copy is what 
 storm!(failure_detection, starter_4, solution_4, breaks "No sentinel reports a running master as dead.");
 storm!(one_leader, starter_5, solution_5, breaks "Never two leaders in one epoch.");
 storm!(minimal_movement, starter_6, solution_6, breaks "Soon after a change, no server has more than twice");
-storm!(failure_gossip, starter_7, solution_7, breaks "No death is forgotten");
+storm!(failure_gossip, starter_7, solution_7, breaks "The news of a death reaches every live node.");
 storm!(live_migration, starter_8, solution_8, breaks "Soon after the faults have stopped, all keys are on node 1.");
 storm!(lossless_failover, starter_9, solution_9, breaks "No ticket is sold twice.");
 
