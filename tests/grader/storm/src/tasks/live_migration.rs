@@ -248,8 +248,8 @@ fn late_copies(at: Millis, rng: &mut Rng) -> Timed<Request> {
     fault(at, Disruption::Hold { from: Members::ALL, to: Members::ALL, lasts: ORDERS, until })
 }
 
-/// All messages arrive twice, and one node pauses early in the migration, so that it then handles many retries
-/// at once. A design that sends again for each duplicate multiplies these with every round trip.
+/// All messages arrive twice, and one node pauses early in the migration, so that it then handles many
+/// retries at once. A design that sends again for each duplicate multiplies these with each round trip.
 fn duplicate_burst(rng: &mut Rng) -> [Timed<Request>; 2] {
     let double =
         Disruption::Double { from: Members::ALL, to: Members::ALL, lasts: LiveMigrationWorld::STORM };
