@@ -22,8 +22,8 @@ const NOT_REPEATED: &str = "and then crashed, which erases its reports";
 
 #[test]
 fn news_that_never_arrives_is_not_live() {
-    loses::<FailureGossipWorld>("the starter", launch::<starter::Process>, Live, "node");
-    loses::<FailureGossipWorld>("deaths are not saved", launch::<Wrong<NOT_SAVED>>, Live, "had noticed");
+    loses::<FailureGossipWorld>("the starter", launch::<starter::Process>, Live, "10000ms after the storm");
+    loses::<FailureGossipWorld>("deaths are not saved", launch::<Wrong<NOT_SAVED>>, Live, "0 of 99 nodes");
     loses::<FailureGossipWorld>("no anti-entropy", launch::<Wrong<NEVER_COMPARES>>, Live, NEVER_ARRIVES);
 }
 

@@ -71,11 +71,7 @@ fn targeted_faults_find_bugs_that_random_faults_miss() {
         Live,
         "are on node 2\n~~Restarted~~",
     );
-}
-
-#[test]
-fn aimed_faults_find_bugs_that_the_other_storms_miss() {
-    loses_when_aimed::<LiveMigrationWorld>(
+    loses_when_targeted::<LiveMigrationWorld>(
         "a late copy brings back a key that has moved on",
         launch::<Wrong<COMES_BACK>>,
         Safe,

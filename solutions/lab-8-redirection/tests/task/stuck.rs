@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Process {
+    Empty,
     Serving([Value; KEYS]),
     Frozen([u64; KEYS]),
 }
@@ -16,8 +17,9 @@ impl Member for Process {
     type Message = ();
     type Disk = Process;
 
-    fn start(disk: Option<Process>, _io: &mut Io<Self>) -> Self {
-        disk.unwrap_or(Process::Serving([Value::default(); KEYS]))
+    fn start(disk: Option<Process>, io: &mut Io<Self>) -> Self {
+        let initial = if io.me() == 0 { Process::Serving([Value::default(); KEYS]) } else { Process::Empty };
+        disk.unwrap_or(initial)
     }
 
     fn request(&mut self, request: Request, io: &mut Io<Self>) {

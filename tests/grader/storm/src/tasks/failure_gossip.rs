@@ -284,11 +284,11 @@ impl Gap {
     }
 
     fn unrepeated_report(&self, context: &Context<Dead>) -> Lost {
-        let Gap { dead, node, .. } = *self;
+        let Gap { dead, node, aware, running, .. } = *self;
         let since = context.now.since(context.storm_end);
         let seen = format!(
             "node {node} reported that node {dead} is dead, and then crashed, which erases its reports\n\
-             {since} after the storm, it has not reported that death again"
+             {since} after the storm, it has not reported that death again; {aware} of {running} nodes report it"
         );
         Lost::live(RESTART_RULE, seen).about([node])
     }
