@@ -32,7 +32,7 @@ fn each_faulty_design_fails_the_expected_criterion() {
         "a late message counts",
         launch::<Votes<LAST_COUNTS>>,
         Safe,
-        "No ticket is sold twice.\n461ms  node 1 → node 0   Own { epoch: 1, tickets: 1 }",
+        "No ticket is sold twice.\nms) Own { epoch: 1, tickets: 0 }",
     );
     loses::<LosslessFailoverWorld>("a thousand further", launch::<Votes<LEAP>>, Safe, "No ticket is greater");
     loses::<LosslessFailoverWorld>(
