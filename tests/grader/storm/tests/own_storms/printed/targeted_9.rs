@@ -5,14 +5,9 @@ fn storm_1000002() {
     use design::lossless_failover::Incr;
     score::storm::test::<Process>(|storm| {
         storm.seed(1000002);
-        storm.cut("node 0", "node 1").lasting(1000);
-        storm.wait(396); // until 396ms
-        storm.crash_in_call("node 2", 0, 3).lasting(3);
-        storm.wait(201); // until 597ms
-        storm.crash_in_call("node 2", 0, 3).lasting(3);
-        storm.wait(110); // until 707ms
-        storm.request("node 2", Incr(8));
-        storm.wait(73); // until 780ms
-        storm.request("node 1", Incr(9));
+        storm.wait(597); // until 597ms
+        storm.crash_in_call("node 0", 0, 1).lasting(3);
+        storm.wait(32); // until 629ms
+        storm.request("node 2", Incr(7));
     });
 }
