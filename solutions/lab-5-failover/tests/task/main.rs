@@ -57,6 +57,12 @@ fn targeted_faults_find_bugs_that_random_faults_miss() {
         "Never two leaders",
     );
     loses_when_targeted::<OneLeaderWorld>(
+        "a request from an earlier epoch gets a vote",
+        launch::<Wrong<STALE_REQUEST_GRANTED>>,
+        Safe,
+        "Never two leaders",
+    );
+    loses_when_targeted::<OneLeaderWorld>(
         "a leader needs four votes",
         launch::<Wrong<FOUR_VOTES>>,
         Live,

@@ -19,6 +19,7 @@ pub const SMALL_EPOCH: u8 = 11;
 pub const COUNTS_DOWN: u8 = 12;
 /// After a restart, a member assumes that its report of the candidate that it voted for still stands.
 pub const REPORT_NOT_REPEATED: u8 = 13;
+pub const STALE_REQUEST_GRANTED: u8 = 14;
 
 pub struct Process<const MISTAKE: u8> {
     disk: Disk,
@@ -58,7 +59,8 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
         if epoch > self.disk.epoch {
             *self = Process { disk: Disk { epoch, vote: None }, votes: Vec::new(), leader: None, ..*self };
         }
-        if epoch < self.disk.epoch {
+        let accepts_stale = MISTAKE == STALE_REQUEST_GRANTED && matches!(message, Message::Ask(_));
+        if epoch < self.disk.epoch && !accepts_stale {
             return;
         }
         match message {

@@ -267,6 +267,8 @@ fn planted_bugs_are_caught() {
             ("a stale request for a pre-vote is granted", only_a_pre_vote),
             ("a stale pre-vote counts", only_a_pre_vote),
             ("a duplicated pre-vote counts twice", only_a_pre_vote),
+            ("a stale request for a vote is granted", Loses(Safe)),
+            ("only the current epoch limits votes", Loses(Safe)),
             ("a stale vote counts", Loses(Safe)),
             ("a stale heartbeat is accepted", Loses(Safe)),
             ("a duplicated vote counts twice", Loses(Safe)),
@@ -288,21 +290,6 @@ fn planted_bugs_are_caught() {
             ("no alarm after a request for votes", earlier_alarm),
             ("no alarm after a vote", earlier_alarm),
             ("no alarm after receiving a heartbeat", earlier_alarm),
-        ],
-    );
-}
-
-/// Both bugs can elect two leaders, but only if a candidate's request arrives after the next election has
-/// begun, and before that candidate times out. The storms do not produce this reliably.
-#[test]
-#[ignore = "the storms miss the first bug, and the second with some timers"]
-fn stale_requests_for_votes_are_caught() {
-    are_caught::<OneLeaderWorld>(
-        launch::<Process>,
-        TIMERS,
-        &[
-            ("a stale request for a vote is granted", Loses(Safe)),
-            ("only the current epoch limits votes", Loses(Safe)),
         ],
     );
 }

@@ -128,7 +128,11 @@ impl World for OneLeaderWorld {
         if rng.chance(30) {
             return harden(Self::schedule(rng), 0..Self::MEMBERS, Self::STORM, rng);
         }
-        if rng.chance(50) {
+        let percentile = rng.below(100);
+        if percentile >= 85 {
+            return rivals::late_request(rng);
+        }
+        if percentile < 50 {
             let mut storm = rivals::contest(Millis(1), rng);
             storm.extend(rivals::contest(Millis(1) + rivals::CONTEST, rng));
             sort_by_time(&mut storm);

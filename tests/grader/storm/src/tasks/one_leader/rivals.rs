@@ -8,6 +8,7 @@ use core_types::{Millis, Rng};
 use design::Id;
 
 use super::{Nothing, OneLeaderWorld};
+use crate::disruption::sort_by_time;
 use crate::targeted::fault;
 use crate::{Disruption, Members, Timed, World};
 
@@ -17,25 +18,54 @@ pub(super) const CONTEST: Millis = Millis(3900);
 const TIMEOUT: Millis = Millis(1500);
 /// How long an election of two round trips takes without faults.
 const ELECTION: Millis = Millis(25);
+/// Longer than any message takes without faults.
+const ONE_WAY: Millis = Millis(6);
+/// The time for three members to replace a leader, even after a split vote.
+const FAILOVER: Millis = Millis(3000);
+/// The time for a restarted member to hear from the leader.
+const REJOIN: Millis = Millis(1000);
 const TICK: Millis = Millis(1);
 
 /// The faults of one contest, which begins at `start`.
 pub(super) fn contest(start: Millis, rng: &mut Rng) -> Vec<Timed<Nothing>> {
-    let mut members: [Id; OneLeaderWorld::MEMBERS] = std::array::from_fn(|member| member);
-    members.sort_by_cached_key(|_| rng.next_u64());
-    let [first, second, voters @ ..] = members;
-    let mut contest = Contest { rivals: [first, second], voters, schedule: Vec::new() };
-
-    // The rivals restart, so that neither is still a leader, and cannot hear of each other's victory.
-    contest.rivals.into_iter().for_each(|rival| contest.crash(rival, start, TICK));
-    contest.cut(first, &[second], start, CONTEST);
-    contest.cut(second, &[first], start, CONTEST);
+    let mut contest = Contest::new(start, CONTEST, rng);
     let election = contest.line_up(start + TICK + TICK);
     if rng.chance(30) {
         contest.restart_voters(election, rng);
     } else {
         contest.rematch(election, rng);
     }
+    contest.schedule
+}
+
+/// A whole storm, in which the loser's request for a vote arrives after the next election. A member that
+/// grants it votes twice in the old epoch, because it remembers only its vote in the current one.
+pub(super) fn late_request(rng: &mut Rng) -> Vec<Timed<Nothing>> {
+    let start = TICK;
+    let election = start + TICK + TICK + TIMEOUT;
+    let decided = election + ELECTION;
+    let arrival = decided + FAILOVER + REJOIN;
+
+    let mut contest = Contest::new(start, arrival.since(start), rng);
+    let ([winner, loser], voters) = (contest.rivals, contest.voters);
+    contest.line_up(election.since(TIMEOUT));
+    contest.split_votes(election);
+    contest.hold(loser, &[winner], election, ELECTION, arrival);
+
+    // The voters replace the winner while it is down, so it enters the next epoch without having voted in it.
+    contest.crash(winner, decided, FAILOVER);
+
+    // The loser must remain a candidate, so it is paused, and hears nothing of the next epoch.
+    let paused = arrival.since(decided) + ONE_WAY;
+    contest.pause(loser, decided, paused);
+    for voter in voters {
+        contest.cut(voter, &[loser], decided, paused);
+    }
+    // A paused member handles its events in the order in which they were postponed, so its expired alarm
+    // would end the candidacy first. Extending the pause postpones that alarm again, behind the reply.
+    contest.pause(loser, arrival, ONE_WAY + TICK);
+
+    sort_by_time(&mut contest.schedule);
     contest.schedule
 }
 
@@ -46,10 +76,24 @@ struct Contest {
 }
 
 impl Contest {
+    /// Chooses the rivals. They restart, so that neither is still a leader, and cannot hear of each other's
+    /// victory while the contest `lasts`.
+    fn new(start: Millis, lasts: Millis, rng: &mut Rng) -> Contest {
+        let mut members: [Id; OneLeaderWorld::MEMBERS] = std::array::from_fn(|member| member);
+        members.sort_by_cached_key(|_| rng.next_u64());
+        let [first, second, voters @ ..] = members;
+        let mut contest = Contest { rivals: [first, second], voters, schedule: Vec::new() };
+        contest.crash(first, start, TICK);
+        contest.crash(second, start, TICK);
+        contest.cut(first, &[second], start, lasts);
+        contest.cut(second, &[first], start, lasts);
+        contest
+    }
+
     /// Makes both rivals time out at once, while no voter does. Returns that moment.
     fn line_up(&mut self, at: Millis) -> Millis {
         for member in self.rivals {
-            self.schedule.push(fault(at, Disruption::Pause { member, lasts: TIMEOUT }));
+            self.pause(member, at, TIMEOUT);
         }
         for voter in self.voters {
             self.crash(voter, at, TIMEOUT);
@@ -86,9 +130,27 @@ impl Contest {
         self.cut(loser, &[old_voter, third_voter], rematch + delay, ELECTION + ELECTION);
         self.cut(winner, &[new_voter], rematch + delay, ELECTION + ELECTION);
 
-        let (from, to) = (Members::one(old_voter), Members::one(loser));
-        let hold = Disruption::Hold { from, to, lasts: ELECTION, until: rematch + ELECTION };
-        self.schedule.push(fault(election, hold));
+        self.hold(old_voter, &[loser], election, ELECTION, rematch + ELECTION);
+    }
+
+    /// The first rival wins with two voters. The second gets the third voter, and so lacks one vote.
+    fn split_votes(&mut self, election: Millis) {
+        let ([winner, loser], [winners_voters @ .., losers_voter]) = (self.rivals, self.voters);
+        self.cut(winner, &[losers_voter], election, ELECTION);
+        self.cut(loser, &winners_voters, election, ELECTION);
+        // The loser's first message does arrive, just after the winner's: too late for a vote, but in time
+        // for a pre-vote.
+        self.hold(loser, &winners_voters, election, TICK, election + ONE_WAY);
+    }
+
+    fn pause(&mut self, member: Id, at: Millis, lasts: Millis) {
+        self.schedule.push(fault(at, Disruption::Pause { member, lasts }));
+    }
+
+    /// Delivers a copy of the messages from one member to some others at the time `until`, even across a cut.
+    fn hold(&mut self, from: Id, to: &[Id], at: Millis, lasts: Millis, until: Millis) {
+        let (from, to) = (Members::one(from), to.iter().copied().collect());
+        self.schedule.push(fault(at, Disruption::Hold { from, to, lasts, until }));
     }
 
     fn crash(&mut self, member: Id, at: Millis, after: Millis) {
