@@ -128,7 +128,7 @@ impl Catalog {
         serde_json::from_str(text)
     }
 
-    /// Reads a lab's catalog. `root` is the repository root. Returns `None` if the file is missing or invalid.
+    /// Reads a lab's catalog below the repository `root`. Returns `None` if it is missing or invalid.
     pub fn read(root: &Path, lab: u32) -> Option<Catalog> {
         Catalog::parse(&fs::read_to_string(root.join(format!("tests/lab-{lab}/catalog.json"))).ok()?).ok()
     }

@@ -1,8 +1,9 @@
 //! Walks the main path, and checks at each step that the score and `cargo workbook` name the same next step.
 //!
-//! Both are the real programs, and they share one copy of the workbook. To spare the builds, this test program
-//! is also each lab: it runs the real harness with the lab's real catalog, but with trivial scenarios. The
-//! results of designs and drills are stored as their commands store them, without storms or nodes.
+//! Both are the real programs, and they share one copy of the workbook. To spare the builds, this test
+//! program is also each lab: it runs the real harness with the lab's real catalog, but with trivial
+//! scenarios. The results of designs and drills are stored as their commands store them, without storms or
+//! nodes.
 
 use std::process::ExitCode;
 

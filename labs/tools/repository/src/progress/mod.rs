@@ -51,7 +51,8 @@ pub struct ExerciseProgress {
     /// The stars that a design has earned.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub stars: Vec<Star>,
-    /// Whether the learner looked at the reference before the exercise passed, or gave up or skipped a riddle.
+    /// Whether the learner looked at the reference before the exercise passed, or gave up or skipped a
+    /// riddle.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub gave_up: bool,
 }
