@@ -345,7 +345,7 @@ impl<W: World> Play<'_, W> {
             }
             Disruption::Crash { member, steps, after } => self.hosts[member].crash = Some((steps, after)),
             Disruption::CrashRepeatedly { member, lasts } => {
-                self.hosts[member].loops_until = self.until(lasts)
+                self.hosts[member].loops_until = self.until(lasts);
             }
             Disruption::Pause { member, lasts } => {
                 let until = self.until(lasts);

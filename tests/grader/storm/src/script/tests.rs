@@ -38,7 +38,7 @@ fn a_wrong_name_gets_the_list_of_members() {
         storm.crash("everybody");
     });
     assert_refused::<ReplicaSyncWorld>(r#"You can crash "replica""#, |storm| {
-        _ = storm.crash_repeatedly("master")
+        _ = storm.crash_repeatedly("master");
     });
 }
 

@@ -197,7 +197,7 @@ impl Plan {
             }
             Event::CrashAfter => plan.schedule.push(crash(at, member)),
             Event::PowerFailure => {
-                plan.schedule.extend(self.faulty.among(self.space.members).map(|member| crash(at, member)))
+                plan.schedule.extend(self.faulty.among(self.space.members).map(|member| crash(at, member)));
             }
             Event::Late(old) => {
                 plan.schedule.push(hold(history.batch(step, old, self.space.limits.max_delay, rng)?));
