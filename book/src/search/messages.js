@@ -53,7 +53,7 @@ Reflect.get(globalThis, "haSearch").messages = [
         texts: ["Trying a partial resynchronization", "Partial resynchronization request from … accepted", "Successful partial resynchronization with master"],
     },
     {
-        urls: ["ch02-offsets.html#the-life-of-a-backlog"],
+        urls: ["replication-details.html#the-life-of-a-backlog"],
         texts: ["Replication backlog created", "Replication backlog freed after … seconds without connected replicas"],
     },
     {
@@ -93,7 +93,7 @@ Reflect.get(globalThis, "haSearch").messages = [
         texts: ["MASTER MODE enabled", "REPLICAOF … enabled (user request from", "Before turning into a replica, using my own master parameters"],
     },
     {
-        urls: ["ch03-trees.html#failover", "runbooks.html#switchover"],
+        urls: ["ch03-read-write-splitting.html#failover", "runbooks.html#switchover"],
         texts: [
             "FAILOVER target HOST and PORT is not a replica",
             "FAILOVER target replica is not online",
@@ -108,11 +108,11 @@ Reflect.get(globalThis, "haSearch").messages = [
         ],
     },
     {
-        urls: ["runbooks.html#cluster-switchover", "ch09-election.html#by-hand"],
+        urls: ["runbooks.html#cluster-switchover", "ch09-manual-failover.html#by-hand"],
         texts: ["FAILOVER not allowed in cluster mode", "You should send CLUSTER FAILOVER to a replica", "REPLICAOF not allowed in cluster mode"],
     },
     {
-        urls: ["troubleshooting.html#no-cluster-failover", "ch09-election.html#by-hand"],
+        urls: ["troubleshooting.html#no-cluster-failover", "ch09-manual-failover.html#by-hand"],
         texts: ["Master is down or failed, please use CLUSTER FAILOVER FORCE", "Failover attempt expired", "Disconnected from master for longer than allowed"],
     },
 
@@ -126,7 +126,7 @@ Reflect.get(globalThis, "haSearch").messages = [
         texts: ["FAIL message received from … about", "Node … reported node … as not reachable"],
     },
     {
-        urls: ["ch09-election.html#two-with-one-epoch"],
+        urls: ["cluster-details.html#two-with-one-epoch"],
         texts: ["configEpoch collision with node"],
     },
     {
@@ -143,7 +143,7 @@ Reflect.get(globalThis, "haSearch").messages = [
         texts: ["IOERR error or timeout", "BUSYKEY Target key name already exists"],
     },
     {
-        urls: ["runbooks.html#replace-cluster-node", "ch08-redirection.html#growing-and-shrinking"],
+        urls: ["runbooks.html#replace-cluster-node", "ch08-growing-and-shrinking.html#growing-and-shrinking"],
         texts: ["Can't forget my master", "I tried hard but I can't forget myself", "I can only replicate a master, not a replica"],
     },
     {

@@ -38,7 +38,7 @@ export const CAUSES = {
     },
     "sentinel-majority": {
         text: t("The remaining sentinels are not a majority, so they cannot elect a leader."),
-        section: "ch05-failing-over.html#where-to-put-them",
+        section: "ch05-deploying-sentinel.html#where-to-put-them",
         symptom: "no-failover",
     },
     quorum: {
@@ -64,7 +64,7 @@ export const CAUSES = {
     },
     "fixed-address": {
         text: t("The client has a fixed address, so it does not follow the failover."),
-        section: "ch05-failing-over.html#clients",
+        section: "ch05-deploying-sentinel.html#clients",
         symptom: "readonly",
         incident: "client-does-not-follow",
     },

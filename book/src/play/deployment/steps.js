@@ -88,7 +88,7 @@ function otherSteps(before, after) {
     };
     const clients = {
         text: t("Change the configuration of your client library."),
-        link: after.kind === "cluster" ? "ch08-redirection.html#a-client-that-learns" : "ch05-failing-over.html#clients",
+        link: after.kind === "cluster" ? "ch08-redirection.html#a-client-that-learns" : "ch05-deploying-sentinel.html#clients",
     };
     return [...before.restartDelay === after.restartDelay ? [] : [delay], ...before.settings.clients === after.settings.clients ? [] : [clients]];
 }
