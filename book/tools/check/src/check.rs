@@ -52,7 +52,7 @@ pub enum Part {
     Links,
     /// Every exercise names a section that exists, and has a time estimate. Typed totals match the estimates.
     Exercises,
-    /// The syllabus index has no empty cell, each common mistake has evidence, and the tests that they name
+    /// Each subject of the syllabus is taught in the course, each common mistake has evidence, and their tests
     /// exist.
     Syllabus,
     /// Every module's "Differences from Redis" section is on the page of differences.

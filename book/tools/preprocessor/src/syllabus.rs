@@ -1,7 +1,8 @@
-//! `{{#syllabus}}`: an index from each subject of the syllabus to the places that teach it.
+//! `{{#syllabus}}`: each subject of the syllabus, with a short answer and the sections that teach it.
 //!
-//! The rows are in `book/src/syllabus.toml`. Each has a subject, the sections that explain it, the exercises,
-//! and the runs or tests that demonstrate it. A cell is a list of references:
+//! The rows are in `book/src/syllabus.toml`, and [`Row`] describes their fields. A row also names the
+//! exercises, runs and tests behind its answer, which are verified but not shown. `read`, `do` and `shown`
+//! are lists of references:
 //!
 //! | reference | target |
 //! |---|---|
@@ -13,7 +14,7 @@
 //! | `test FILE::NAME`, `test FILE` | a test function, or all those of a file |
 //!
 //! A reference that cannot be resolved is an error of the page. `cargo book check` verifies that the tests
-//! exist.
+//! exist, and that each subject is taught in the course.
 
 use std::fmt::Write;
 use std::path::Path;
@@ -57,9 +58,15 @@ pub struct Part {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Row {
-    /// The subject, as Markdown.
-    pub says: String,
-    /// The sections that explain the subject.
+    /// The name by which readers know the subject, as Markdown.
+    pub subject: String,
+    /// The answer in one sentence, as Markdown.
+    pub answer: String,
+    /// A false claim that common notes make about the subject.
+    pub wrong: Option<String>,
+    /// A claim of common notes that was written for an older Redis.
+    pub outdated: Option<String>,
+    /// The sections that explain the subject, the best first.
     pub read: Vec<String>,
     /// The exercises that practise the subject.
     #[serde(rename = "do")]
@@ -87,47 +94,88 @@ impl Syllabus {
         let mut out = String::new();
         let mut errors = Vec::new();
         let language = known.language;
-        let heads = ["what", "explained in", "to do", "shown by"]
-            .map(|head| language.text(head, "The head of a column."));
+        let heads = ["Subject", "Answer"].map(|head| language.text(head, "The head of a column."));
         for Part { title, rows } in &self.parts {
             let title = language.document(&format!("## {title}"));
-            let _ = write!(
-                out,
-                "{title}\n\n<div class=\"syllabus\">\n\n| {} |\n|---|---|---|---|\n",
-                heads.join(" | ")
-            );
+            let heads = heads.join(" | ");
+            let _ = write!(out, "{title}\n\n<div class=\"syllabus\">\n\n| {heads} |\n|---|---|\n");
             for row in rows {
-                let mut cell = |words: &[String]| {
-                    let shown = words.iter().map(|reference| {
-                        known.show(reference).unwrap_or_else(|what| {
-                            errors.push(format!("{what:#}"));
-                            String::new()
-                        })
-                    });
-                    shown.collect::<Vec<_>>().join("<br>").replace('|', "\\|")
-                };
-                let says = language.line(&row.says, "A subject of the syllabus.");
-                let (read, tasks, shown) = (cell(&row.read), cell(&row.tasks), cell(&row.shown));
-                let _ = writeln!(out, "| {} | {read} | {tasks} | {shown} |", says.replace('|', "\\|"));
+                let unresolved = row.references().filter_map(|reference| known.show(reference).err());
+                errors.extend(unresolved.map(|error| format!("{error:#}")));
+                let _ = writeln!(out, "{}", row.to_markdown(known));
             }
             out.push_str("\n</div>\n\n");
         }
         if errors.is_empty() { Ok(out.trim_end().to_string()) } else { Err(anyhow!(errors.join("; "))) }
     }
 
-    /// The problems that rendering does not find, each with its row: empty cells and missing tests.
-    pub fn problems<'a>(&'a self, root: &'a Path) -> impl Iterator<Item = (&'a Row, String)> {
+    /// The problems that rendering does not find, each with its row: empty fields, missing tests, and
+    /// subjects that link to none of the pages in `course`.
+    pub fn problems<'a>(
+        &'a self,
+        root: &'a Path,
+        course: &'a [String],
+    ) -> impl Iterator<Item = (&'a Row, String)> {
         let rows = self.parts.iter().flat_map(|part| &part.rows);
-        rows.flat_map(move |row| {
-            let cells = [(&row.read, "read"), (&row.tasks, "do"), (&row.shown, "shown")];
-            let empty = cells.into_iter().filter(|(words, _)| words.is_empty());
-            let empty = empty.map(|(_, name)| format!("the row \"{}\" has nothing under `{name}`", row.says));
-            let nothing = row.says.trim().is_empty().then(|| "a row has no text under `says`".to_string());
-            let tests = cells.into_iter().flat_map(|(words, _)| words);
-            let missing =
-                tests.filter_map(move |reference| missing_test(root, reference.strip_prefix("test ")?));
-            empty.chain(nothing).chain(missing).map(|what| (row, what)).collect::<Vec<_>>()
-        })
+        rows.flat_map(move |row| row.problems(root, course).into_iter().map(move |what| (row, what)))
+    }
+}
+
+impl Row {
+    /// All references, including those that the page does not show.
+    fn references(&self) -> impl Iterator<Item = &String> {
+        self.read.iter().chain(&self.tasks).chain(&self.shown)
+    }
+
+    /// Renders a row of the table. It omits links that cannot be resolved, which the caller reports.
+    fn to_markdown(&self, known: &Known<'_>) -> String {
+        let language = known.language;
+        let subject = language.line(&self.subject, "A subject of the syllabus.");
+        let mut lines = vec![language.line(&self.answer, "The short answer on a subject of the syllabus.")];
+
+        for (label, claim) in [("Wrong:", &self.wrong), ("Out of date:", &self.outdated)] {
+            let Some(claim) = claim else { continue };
+            let label = language.text(label, "Stands before a claim that common notes on Redis make.");
+            let claim = language.line(claim, "A wrong or outdated claim that common notes on Redis make.");
+            lines.push(format!("**{label}** “{claim}”"));
+        }
+
+        let links = self.read.iter().filter_map(|reference| known.show(reference).ok());
+        lines.extend(links.map(|link| format!("→ {link}")));
+
+        let cells = [subject, lines.join("<br>")].map(|cell| cell.replace('|', "\\|"));
+        format!("| {} |", cells.join(" | "))
+    }
+
+    fn problems(&self, root: &Path, course: &[String]) -> Vec<String> {
+        let subject = &self.subject;
+        let mut problems = Vec::new();
+
+        for (field, is_empty) in [
+            ("subject", subject.trim().is_empty()),
+            ("answer", self.answer.trim().is_empty()),
+            ("read", self.read.is_empty()),
+            ("do", self.tasks.is_empty()),
+            ("shown", self.shown.is_empty()),
+        ] {
+            if is_empty {
+                problems.push(format!("the row \"{subject}\" has nothing under `{field}`"));
+            }
+        }
+
+        // A reader who follows the course never opens the pages that are only for looking things up.
+        let mut pages = self.read.iter().filter_map(|link| link.split_once('#')).map(|(page, _)| page);
+        let is_taught = pages.any(|page| course.iter().any(|path| path == page));
+        if !is_taught && !self.read.is_empty() {
+            problems.push(format!(
+                "the row \"{subject}\" links to no page of the course: \
+                 teach it in a chapter or on a hands-on page, and add that section under `read`"
+            ));
+        }
+
+        let tests = self.references().filter_map(|reference| reference.strip_prefix("test "));
+        problems.extend(tests.filter_map(|test| missing_test(root, test)));
+        problems
     }
 }
 
@@ -311,26 +359,33 @@ mod tests {
         });
     }
 
-    #[test]
-    fn empty_cells_and_missing_tests_are_reported() {
+    /// A syllabus with one valid row, in which `fields` are replaced or added.
+    fn syllabus(fields: &str) -> Syllabus {
+        let mut row = toml::toml! {
+            subject = "a | b"
+            answer = "It is so."
+            read = ["two.md#the-backlog"]
+            do = ["2.1"]
+            shown = ["test a.rs"]
+        };
+        row.extend(fields.parse::<toml::Table>().unwrap());
+        Syllabus { parts: vec![Part { title: "One".into(), rows: vec![row.try_into().unwrap()] }] }
+    }
+
+    fn problems(fields: &str) -> Vec<String> {
         let root = tempfile::tempdir().unwrap();
         std::fs::write(root.path().join("a.rs"), "fn one() {}\nscripts! { two three }\n").unwrap();
-        let row = |says: &str, tasks: &[&str], shown: &[&str]| Row {
-            says: says.into(),
-            read: vec!["x".into()],
-            tasks: tasks.iter().map(ToString::to_string).collect(),
-            shown: shown.iter().map(ToString::to_string).collect(),
-        };
-        let rows = vec![
-            row("good", &["2.1"], &["test a.rs::one", "test a.rs::two", "test a.rs"]),
-            row("bad", &[], &["test a.rs::four", "test b.rs"]),
-        ];
-        let syllabus = Syllabus { parts: vec![Part { title: "p".into(), rows }] };
-        let problems: Vec<String> = syllabus.problems(root.path()).map(|(_, what)| what).collect();
+        syllabus(fields).problems(root.path(), &["two.md".into()]).map(|(_, what)| what).collect()
+    }
+
+    #[test]
+    fn empty_fields_and_missing_tests_are_reported() {
+        assert_eq!(problems("shown = ['test a.rs::one', 'test a.rs::two', 'test a.rs']"), [""; 0]);
         assert_eq!(
-            problems,
+            problems("answer = ' '\ndo = []\nshown = ['test a.rs::four', 'test b.rs']"),
             [
-                "the row \"bad\" has nothing under `do`",
+                "the row \"a | b\" has nothing under `answer`",
+                "the row \"a | b\" has nothing under `do`",
                 "`a.rs` has no test `four`",
                 "there is no file `b.rs`"
             ]
@@ -338,18 +393,31 @@ mod tests {
     }
 
     #[test]
-    fn the_table_has_a_row_for_each_subject() {
+    fn a_subject_needs_a_link_into_the_course() {
+        assert_eq!(problems("read = ['details.md#x', 'two.md#the-backlog']"), [""; 0]);
+        let found = problems("read = ['details.md#x']");
+        assert!(matches!(&found[..], [what] if what.contains("no page of the course")), "{found:?}");
+    }
+
+    #[test]
+    fn a_row_shows_its_answer_and_sections_but_no_tests() {
         known(|known| {
-            let syllabus: Syllabus = toml::from_str(
-                "[[part]]\ntitle = \"One\"\n[[part.row]]\nsays = \"a | b\"\nread = [\"two.md#the-backlog\"]\ndo = [\"2.1\"]\nshown = [\"test a.rs\"]\n",
-            )
-            .unwrap();
-            let text = syllabus.to_markdown(known).unwrap();
-            assert!(text.starts_with("## One\n\n<div class=\"syllabus\">\n\n| what |"), "{text}");
-            assert!(
-                text.contains("| a \\| b | [2 · The backlog](two.md#the-backlog) | [2.1 Keep]"),
-                "{text}"
+            let text = syllabus("wrong = 'No.'\noutdated = 'Once.'").to_markdown(known).unwrap();
+            assert_eq!(
+                text,
+                "## One\n\n<div class=\"syllabus\">\n\n| Subject | Answer |\n|---|---|\n\
+                 | a \\| b | It is so.<br>**Wrong:** “No.”<br>**Out of date:** “Once.”<br>\
+                 → [2 · The backlog](two.md#the-backlog) |\n\n</div>"
             );
+        });
+    }
+
+    #[test]
+    fn references_that_the_page_omits_are_still_resolved() {
+        known(|known| {
+            let broken = syllabus("do = ['2.9']\nshown = ['plot none']");
+            let error = broken.to_markdown(known).unwrap_err().to_string();
+            assert_eq!(error, "there is no exercise `2.9`; no page shows the plot `none`");
         });
     }
 }

@@ -8,10 +8,15 @@ use book_preprocessor::mistakes::{self, Evidence, Mistakes};
 use book_preprocessor::problem::{Problem, line_of};
 use book_preprocessor::syllabus::{self, Syllabus};
 use book_preprocessor::workspace::{Workspace, read_toml};
+use mdbook_preprocessor::book::{Book, BookItem};
 use serde::de::DeserializeOwned;
 
 /// The directive that includes a module's differences from Redis in a page.
 const DIFFERENCES: &str = "{{#differences ";
+
+/// The parts of the sidebar that a reader works through. The others, Operations and Reference, are for
+/// looking things up.
+const COURSE_PARTS: [&str; 4] = ["Replication", "Sentinel", "Cluster", "Practice"];
 
 /// Checks an optional TOML file in `book/src`.
 pub(super) fn check_file<T: DeserializeOwned>(
@@ -26,13 +31,36 @@ pub(super) fn check_file<T: DeserializeOwned>(
     }
 }
 
-/// Checks that no cell of the syllabus index is empty, and that its tests exist. Sections, exercises and
-/// figures are checked when the page is rendered.
+/// Checks that each row of the syllabus index is complete and links into the course, and that its tests
+/// exist. Sections, exercises and figures are checked when the page is rendered.
 pub(super) fn check_syllabus(workspace: &Workspace) -> Vec<Problem> {
     check_file(workspace, syllabus::FILE, |syllabus: Syllabus, file| {
-        let found = syllabus.problems(&workspace.root);
-        found.map(|(row, what)| Problem::new(file, line_of(&read(file), &row.says), what)).collect()
+        let Some(book) = load(workspace) else { return Vec::new() };
+        let course = course_pages(&book.book);
+        let text = read(file);
+
+        let found = syllabus.problems(&workspace.root, &course).map(|(row, what)| {
+            let line = line_of(&text, &format!("subject = \"{}\"", row.subject));
+            Problem::new(file, line, what)
+        });
+        found.collect()
     })
+}
+
+/// The paths of the pages before the sidebar's first part, and of those in [`COURSE_PARTS`].
+fn course_pages(book: &Book) -> Vec<String> {
+    let mut pages = Vec::new();
+    let mut in_course = true;
+    for item in book.iter() {
+        match item {
+            BookItem::PartTitle(title) => in_course = COURSE_PARTS.contains(&title.as_str()),
+            BookItem::Chapter(page) if in_course => {
+                pages.extend(page.path.as_ref().map(|path| path.display().to_string()));
+            }
+            BookItem::Chapter(_) | BookItem::Separator => {}
+        }
+    }
+    pages
 }
 
 /// Checks that every common mistake has a run or a test as evidence, and that those tests exist.

@@ -297,7 +297,7 @@ fn broken_syllabus_references_are_reported() {
     let book = SmallBook::new("# A\n\n{{#syllabus}}\n\n## Two\n\n```session s\n```\n");
     let row = |read: &str, task: &str, shown: &str| {
         let text = format!(
-            "[[part]]\ntitle = \"P\"\n[[part.row]]\nsays = \"One\"\nread = [{read}]\ndo = [{task}]\nshown = [{shown}]\n"
+            "[[part]]\ntitle = \"P\"\n[[part.row]]\nsubject = \"One\"\nanswer = \"Yes.\"\nread = [{read}]\ndo = [{task}]\nshown = [{shown}]\n"
         );
         book.write("book/src/syllabus.toml", &text);
         book.check(&[Part::Chapters, Part::Links, Part::Syllabus])
@@ -309,6 +309,17 @@ fn broken_syllabus_references_are_reported() {
     one(&row(read, "\"0.7\"", shown), "book/src/a.md:3: ", "no exercise `0.7`");
     one(&row(read, task, "\"test tests/x.rs::z\""), "book/src/syllabus.toml:4: ", "has no test `z`");
     one(&row(read, "", shown), "book/src/syllabus.toml:4: ", "nothing under `do`");
+
+    book.write("book/src/b.md", "# B\n");
+    let in_part = |title: &str, read: &str| {
+        book.write("book/src/SUMMARY.md", &format!("# Summary\n\n- [A](a.md)\n\n# {title}\n\n- [B](b.md)\n"));
+        row(read, task, shown)
+    };
+    assert_eq!(in_part("Sentinel", "\"b.md#b\""), Vec::<String>::new());
+    for title in ["Operations", "Reference"] {
+        one(&in_part(title, "\"b.md#b\""), "book/src/syllabus.toml:4: ", "no page of the course");
+        assert_eq!(in_part(title, "\"b.md#b\", \"a.md#two\""), Vec::<String>::new());
+    }
 }
 
 #[test]
