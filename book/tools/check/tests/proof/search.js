@@ -93,7 +93,7 @@
         "cheat-sheet": ["cheat sheet"],
         "six-steps": ["全量复制", "full synchronization"],
         "the-masters-decision": ["部分复制"],
-        "star-and-tree": ["读写分离"],
+        "read-write-splitting": ["读写分离"],
         "slots": ["虚拟槽", "散列插槽"],
         "where-the-snapshot-ends": ["无盘复制"],
         "data-that-lies-unevenly": ["大key", "大 key", "大ＫＥＹ"],
