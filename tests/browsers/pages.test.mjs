@@ -147,7 +147,7 @@ for (const [name, driver] of Object.entries(DRIVERS)) describe(name, () => {
         await browser.find(".deployment-worst", "You lose all data.");
     });
 
-    pageTest("commands are copied without their prompts", `${SERVED}/ch08-redirection.html`, async () => {
+    pageTest("commands are copied without their prompts", `${SERVED}/ch06-building-a-cluster.html`, async () => {
         await browser.run(() => {
             const session = document.querySelector("pre.session:has(.prompt)");
             session.closest("details")?.setAttribute("open", "");

@@ -14,7 +14,7 @@
     /** The weight of a part of a name. */
     const PART = 0.4;
     /** These sections mention many subjects that others explain. */
-    const SECONDARY = /^(syllabus|glossary|usage|mistakes|understood|workshop|differences|ch12-|cheat-sheet)|#(your-|extras|check-your|further-reading)/;
+    const SECONDARY = /^(syllabus|glossary|usage|mistakes|understood|workshop|differences|ch12-|ch\d+-design-task|cheat-sheet)|#(your-|extras|check-your|further-reading)/;
     const SECONDARY_WEIGHT = 0.5;
     /** The weight of a troubleshooting entry if the query describes a symptom. */
     const SYMPTOM_WEIGHT = 1.7;

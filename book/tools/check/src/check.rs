@@ -19,6 +19,7 @@ mod remedies;
 mod rendered;
 mod session_library;
 mod sessions;
+mod structure;
 mod times;
 mod traces;
 mod translations;
@@ -44,7 +45,8 @@ pub use traces::write as record;
 pub enum Part {
     /// `book.toml` has only keys that mdBook knows.
     Config,
-    /// The chapters build, and mdBook logs neither warning nor error.
+    /// The chapters build, and mdBook logs neither warning nor error. No page of chapters 1 to 9 is too long,
+    /// and no two terminal groups have the same name.
     Chapters,
     /// Every link and fragment resolves, nothing is loaded from the network, and all languages have the same
     /// sections. The README links to no page's source that is a template. A parameter links only to sections
@@ -133,7 +135,7 @@ pub fn run(workspace: &Workspace, options: &Options) -> Vec<Problem> {
         (options.progress)(part);
         problems.extend(match part {
             Part::Config => config::check(workspace),
-            Part::Chapters => rendered::check(workspace, &built),
+            Part::Chapters => [rendered::check(workspace, &built), structure::check(workspace)].concat(),
             Part::Links => [
                 rendered::check_links(workspace, &pages),
                 guide_links::check(workspace, &pages),

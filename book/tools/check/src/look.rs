@@ -57,7 +57,8 @@ const AUDIT: &str = include_str!("look/audit.js");
 
 /// The pages that get an accessibility audit by default, since each audit takes seconds. Together they have a
 /// scene, promises, a riddle, a quiz, listings, figures, plots and every kind of box.
-const AUDITED: [&str; 3] = ["ch05-failing-over.html", "understood.html", "zh-CN/introduction.html"];
+const AUDITED: [&str; 4] =
+    ["ch05-failing-over.html", "ch05-design-task.html", "understood.html", "zh-CN/introduction.html"];
 
 /// Reads axe-core from the repository at `root`. If it is not installed, prints a note and returns `None`.
 ///

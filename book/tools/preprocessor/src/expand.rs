@@ -97,9 +97,7 @@ fn documents(book: &mut [Document], src: &Path, language: &dyn Language) -> Expa
         language.at(path, 0);
         chapter.name = language.text(&chapter.name, PAGE_NAME);
         chapter.text = page.expand(&language.document(&chapter.text));
-        if let Err(what) = whole.quiz.insert(path, &mut chapter.text, language) {
-            page.problem(0, what);
-        }
+        whole.quiz.insert(path, &mut chapter.text, language);
     }
     all
 }
@@ -273,10 +271,13 @@ impl Page<'_> {
                 self.done.sources.insert(root.join(argument));
                 differences::of(&root, argument, language)
             }
-            "times" => Ok(self.times()?.head(self.contents()?, &self.whole.catalog, argument, language)),
+            "times" => {
+                let BookData { contents, catalog, .. } = self.whole;
+                Ok(self.times()?.head(self.contents()?, contents, catalog, argument, language))
+            }
             "promises" | "riddle" => {
                 let (root, chapter) =
-                    (root(self.src), self.contents()?.number.context("only a chapter has promises")?);
+                    (root(self.src), self.contents()?.chapter.context("only a chapter has promises")?);
                 self.done.sources.extend(
                     lessons::labs::solution(&root, chapter).map(|folder| folder.join("promises.toml")),
                 );

@@ -11,6 +11,11 @@ use crate::data::Recording;
 /// Translates English into the language of the pages. `what` is a note for the translator about where a text
 /// appears.
 pub trait Language: Send + Sync {
+    /// The code of a translated edition, such as `zh-CN`.
+    fn code(&self) -> Option<&str> {
+        None
+    }
+
     /// Sets the source location of the texts that follow. `file` is relative to `book/src`.
     fn at(&self, file: &Path, line: usize);
 

@@ -61,8 +61,15 @@ impl Mistakes {
     /// If a reference to evidence cannot be resolved.
     pub fn to_markdown(&self, evidence: &Evidence, known: &Known<'_>) -> Result<String> {
         let (mut out, language) = (String::new(), known.language);
+        let mut last_heading = None;
         for Chapter { name, path, mistakes } in &self.chapters {
-            let _ = writeln!(out, "{}\n", language.document(&format!("## {name}")));
+            // The pages of a chapter share its heading.
+            let chapter = known.contents.page(path).and_then(|page| page.chapter);
+            let first_page = chapter.and_then(|chapter| known.contents.pages_of(chapter).next());
+            let heading = first_page.map_or(name, |page| &page.name);
+            if last_heading.replace(heading) != Some(heading) {
+                let _ = writeln!(out, "{}\n", language.document(&format!("## {heading}")));
+            }
             for mistake in mistakes {
                 let Mistake { section, text } = mistake;
                 let Section { title, fragment } = section;

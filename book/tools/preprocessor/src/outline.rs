@@ -7,6 +7,7 @@ use std::ops::AddAssign;
 use std::path::Path;
 
 use anyhow::{Context, Result};
+use lessons::pages;
 pub use lessons::section::Section;
 
 use crate::Document;
@@ -30,6 +31,8 @@ pub struct Page {
     pub name: String,
     /// The number that a chapter's name begins with.
     pub number: Option<u32>,
+    /// The number of the chapter that the page belongs to, as its first page or as one below it.
+    pub chapter: Option<u32>,
     /// The page's headings, in order.
     pub sections: Vec<Section>,
     /// The page's figures, sessions and common mistakes.
@@ -90,8 +93,9 @@ impl Outline {
             let folder = src.join(&path).parent().unwrap_or(src).to_path_buf();
             let number = chapter.name.split('.').next().and_then(|number| number.parse().ok());
             let mut page = Page { path, name: chapter.name.clone(), number, ..Page::default() };
+            page.chapter = number.or_else(|| pages::chapter_of(&page.path));
             page.read(&chapter.text, &folder);
-            if let Some(number) = number.filter(|_| chapter.text.contains("{{#promises}}")) {
+            if let Some(number) = page.chapter.filter(|_| chapter.text.contains("{{#promises}}")) {
                 page.core.words += promises::words(&expand::root(src), number);
             }
             page
@@ -102,6 +106,16 @@ impl Outline {
     /// Looks up a page by its path.
     pub fn page(&self, path: &str) -> Option<&Page> {
         self.pages.iter().find(|page| page.path == path)
+    }
+
+    /// The pages of a chapter, beginning with its own.
+    pub fn pages_of(&self, chapter: u32) -> impl Iterator<Item = &Page> {
+        self.pages.iter().filter(move |page| page.chapter == Some(chapter))
+    }
+
+    /// The page of a chapter's design task, if that has a page of its own.
+    pub fn design_task(&self, chapter: u32) -> Option<&Page> {
+        self.page(&pages::design_task(chapter))
     }
 
     /// The page and section of a link like `ch02-offsets.md#the-backlog`.
@@ -133,6 +147,11 @@ impl Outline {
 }
 
 impl Page {
+    /// Whether this is a page below a chapter, other than that of its design task.
+    pub fn is_hands_on(&self) -> bool {
+        self.number.is_none() && self.chapter.is_some_and(|chapter| self.path != pages::design_task(chapter))
+    }
+
     fn read(&mut self, text: &str, folder: &Path) {
         for part in markdown::parts(text) {
             match part {

@@ -5,7 +5,7 @@ use std::fmt::Write;
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, ensure};
 use base64::prelude::{BASE64_STANDARD, Engine};
 use lessons::promises::{self, Promise};
 use lessons::questions::{self, Question};
@@ -49,6 +49,9 @@ struct Chapter {
     questions: Vec<Entry>,
     #[serde(skip)]
     path: String,
+    /// The paths of all the chapter's pages.
+    #[serde(skip)]
+    pages: Vec<String>,
     #[serde(skip)]
     promises: Vec<Promise>,
 }
@@ -111,22 +114,21 @@ impl Quiz {
         if !questions.is_empty() {
             let (name, path) = (language.text(&page.name, PAGE_NAME), page.path.clone());
             let promises = promises::load(root, number)?;
-            self.chapters.push(Chapter { number, name, questions, path, promises });
+            let mut sections = contents.pages_of(number).flat_map(|page| &page.sections);
+            ensure!(
+                sections.any(|section| Some(&section.fragment) == heading_id(HEADING).as_ref()),
+                "this chapter has questions, so it needs the heading `{HEADING}`"
+            );
+            let pages = contents.pages_of(number).map(|page| page.path.clone()).collect();
+            self.chapters.push(Chapter { number, name, questions, path, pages, promises });
         }
         Ok(())
     }
 
     /// Inserts the quizzes into the text of the page at `path`.
-    pub(crate) fn insert(&self, path: &Path, text: &mut String, language: &dyn Language) -> Result<()> {
-        let Some(index) = self.chapters.iter().position(|chapter| Path::new(&chapter.path) == path) else {
-            return Ok(());
-        };
-        // Find the heading by its ID, which is the same in every language.
-        let id = |line: &str| line.strip_prefix("## ").map(|title| Section::of(title).fragment);
-        let is_heading = |line: &str| id(line) == id(HEADING);
-        if !text.lines().any(is_heading) {
-            bail!("this chapter has questions, so it needs the heading `{HEADING}`");
-        }
+    pub(crate) fn insert(&self, path: &Path, text: &mut String, language: &dyn Language) {
+        let has_page = |chapter: &Chapter| chapter.pages.iter().any(|page| Path::new(page) == path);
+        let Some(index) = self.chapters.iter().position(has_page) else { return };
         let chapter = &self.chapters[index];
         let mut out = String::new();
         let mut open_box = None;
@@ -144,12 +146,14 @@ impl Quiz {
                 let _ = writeln!(out, ">\n> {}", quiz.trim());
             }
             let _ = writeln!(out, "{line}");
-            if is_heading(line) {
+            if heading_id(line) == heading_id(HEADING) {
                 out += &chapter.element("Up to ten questions", "data-mixed", language);
             }
         }
-        *text = out + &scripts(&self.chapters[..=index]);
-        Ok(())
+        // The questions are most of a page's size, so a page without a quiz does not get them.
+        if out.contains("<ha-quiz ") {
+            *text = out + &scripts(&self.chapters[..=index]);
+        }
     }
 
     /// The overview as Markdown: a table of the chapters, then each chapter's promises with their questions.
@@ -207,6 +211,11 @@ impl Chapter {
         let (number, label) = (self.number, escape(label));
         format!("<ha-quiz data-label=\"{label}\" data-chapter=\"{number}\" {filter}></ha-quiz>")
     }
+}
+
+/// The ID of a second-level heading, which is the same in every language.
+fn heading_id(line: &str) -> Option<String> {
+    line.strip_prefix("## ").map(|title| Section::of(title).fragment)
 }
 
 /// The questions of these chapters, and the scripts that ask them.

@@ -8,6 +8,8 @@ use crate::language::Language;
 
 /// Renders a block of `page`. `group` is the name of the page's previous group, or empty.
 pub(crate) fn to_html(block: &Block, page: &str, group: &str, language: &dyn Language) -> String {
+    let translated = with_language(block, language);
+    let block = translated.as_ref().unwrap_or(block);
     let servers = Servers::of(page);
     let mut parts = Vec::new();
     if servers == Servers::Workbook && block.begins_group_after(group) {
@@ -20,6 +22,20 @@ pub(crate) fn to_html(block: &Block, page: &str, group: &str, language: &dyn Lan
     parts.extend(fold(&block.setup(), language));
     let indentation = " ".repeat(block.indentation);
     format!("{indentation}{}", parts.join("\n").replace('\n', &format!("\n{indentation}")))
+}
+
+/// In a translated edition, the block whose `cargo workbook start` also serves that edition.
+fn with_language(block: &Block, language: &dyn Language) -> Option<Block> {
+    let code = language.code()?;
+    let mut block = block.clone();
+    for step in &mut block.steps {
+        if let Action::Shown { command, .. } = &mut step.action
+            && command == "cargo workbook start"
+        {
+            *command = format!("{command} --language {code}");
+        }
+    }
+    Some(block)
 }
 
 fn terminal(copied: &[String], lines: &[String]) -> String {

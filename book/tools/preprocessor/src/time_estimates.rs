@@ -1,5 +1,5 @@
-//! Estimates how long a chapter takes. `{{#way PAGE}}` is the time for a page and its core exercises, and
-//! `{{#times …}}` shows all times of a chapter below its title.
+//! Estimates how long a chapter takes. `{{#way PAGE}}` is the time for a chapter with its core exercises and
+//! its design task, and `{{#times …}}` shows the times of one page below its title.
 //!
 //! Reading time is computed from the page's words, listing lines and drawings. Working time is the sum of the
 //! minutes that `book/src/times.toml` gives each exercise, plus a little for each command of a terminal
@@ -56,12 +56,9 @@ impl TimeEstimates {
         words.saturating_add(lines).saturating_add(drawings).div_ceil(60)
     }
 
-    /// Minutes for the exercises of a page, and for typing `commands` commands.
-    fn doing<'a>(&self, page: &Page, exercises: impl Iterator<Item = &'a Exercise>, commands: usize) -> u32 {
-        let html = page.path.replace(".md", ".html");
-        // Match exercises by page, so that a chapter without a number can have exercises too.
-        let own = exercises.filter(|exercise| exercise.chapter.split('#').next() == Some(&html));
-        let minutes: u32 = own.filter_map(|exercise| self.exercises.get(&exercise.id)).sum();
+    /// Minutes for these exercises, and for typing `commands` commands.
+    fn doing<'a>(&self, exercises: impl Iterator<Item = &'a Exercise>, commands: usize) -> u32 {
+        let minutes: u32 = exercises.filter_map(|exercise| self.exercises.get(&exercise.id)).sum();
         let commands = u32::try_from(commands).unwrap_or(u32::MAX);
         minutes + commands.saturating_mul(self.pace.seconds_a_command).div_ceil(60)
     }
@@ -69,17 +66,24 @@ impl TimeEstimates {
     /// Minutes to read a page, and to do its core exercises, its design task and its sessions.
     fn core(&self, page: &Page, catalog: &Catalog) -> [u32; 2] {
         let core = catalog.exercises.iter().filter(|exercise| exercise.core);
-        [self.reading(page.core), self.doing(page, core.chain(&catalog.tasks), page.core.commands)]
+        let own = core.chain(&catalog.tasks).filter(|exercise| is_explained_on(page, exercise));
+        [self.reading(page.core), self.doing(own, page.core.commands)]
     }
 
-    /// Minutes that the extras add.
-    fn extras(&self, page: &Page, catalog: &Catalog) -> u32 {
-        let extras = catalog.exercises.iter().filter(|exercise| !exercise.core);
-        self.reading(page.extras) + self.doing(page, extras, page.extras.commands)
+    /// Minutes that the extras add. They count on the design task's page, which lists them, wherever their
+    /// sections are.
+    fn extras(&self, page: &Page, contents: &Outline, catalog: &Catalog) -> u32 {
+        let is_listed = |exercise: &&Exercise| match exercise.lab().and_then(|lab| contents.design_task(lab))
+        {
+            Some(design_task) => design_task.path == page.path,
+            None => is_explained_on(page, exercise),
+        };
+        let extras = catalog.exercises.iter().filter(|exercise| !exercise.core).filter(is_listed);
+        self.reading(page.extras) + self.doing(extras, page.extras.commands)
     }
 
     /// The text of `{{#way PAGE}}`. Instead of a page, `all` is the main path through the numbered chapters,
-    /// and `extras` is everything else in them.
+    /// `hands-on` is their hands-on pages, and `extras` is everything else in them.
     ///
     /// # Errors
     /// If there is no such page.
@@ -91,17 +95,22 @@ impl TimeEstimates {
         language: &dyn Language,
     ) -> Result<String> {
         let core = |page: &Page| self.core(page, catalog).iter().sum::<u32>();
-        let chapters = || contents.pages.iter().filter(|page| page.number.is_some());
-        let is_detour = |page: &&Page| page.number.is_some_and(|number| catalog.detours.contains(&number));
+        let chapters = || contents.pages.iter().filter(|page| page.chapter.is_some());
+        let is_detour = |page: &&Page| page.chapter.is_some_and(|number| catalog.detours.contains(&number));
         let minutes: u32 = match page {
-            "all" => chapters().filter(|page| !is_detour(page)).map(core).sum(),
+            "all" => chapters().filter(|page| !is_detour(page) && !page.is_hands_on()).map(core).sum(),
+            "hands-on" => {
+                let minutes = chapters().filter(|page| page.is_hands_on()).map(core).sum();
+                return Ok(duration(rounded(minutes), language));
+            }
             "extras" => {
                 let detours = chapters().filter(is_detour).map(core);
-                chapters().map(|page| self.extras(page, catalog)).chain(detours).sum()
+                chapters().map(|page| self.extras(page, contents, catalog)).chain(detours).sum()
             }
             _ => {
                 let page = contents.page(page).with_context(|| format!("the book has no page `{page}`"))?;
-                return Ok(duration(rounded(core(page)), language));
+                let design_task = page.number.and_then(|number| contents.design_task(number));
+                return Ok(duration(rounded(core(page) + design_task.map_or(0, core)), language));
             }
         };
         Ok(duration((minutes + 30) / 60 * 60, language))
@@ -131,7 +140,7 @@ impl TimeEstimates {
             let address = link.replace(".md#", ".html#");
             let core =
                 catalog.exercises.iter().filter(|exercise| exercise.core && exercise.chapter == address);
-            minutes += self.doing(target, core, target.section_amounts[section].commands);
+            minutes += self.doing(core, target.section_amounts[section].commands);
         }
         minutes += self.reading(amount);
         ensure!(
@@ -142,8 +151,15 @@ impl TimeEstimates {
     }
 
     /// Renders the lines below a page's title: the time estimates, and the prerequisites in `text`.
-    pub fn head(&self, page: &Page, catalog: &Catalog, text: &str, language: &dyn Language) -> String {
-        let ([reading, doing], extras) = (self.core(page, catalog), self.extras(page, catalog));
+    pub fn head(
+        &self,
+        page: &Page,
+        contents: &Outline,
+        catalog: &Catalog,
+        text: &str,
+        language: &dyn Language,
+    ) -> String {
+        let ([reading, doing], extras) = (self.core(page, catalog), self.extras(page, contents, catalog));
         let english = match (doing, extras) {
             (0, 0) => "**About {reading} to read.** {text}",
             (_, 0) => "**About {reading} to read, {doing} to do.** {text}",
@@ -157,6 +173,11 @@ impl TimeEstimates {
         let values = [("reading", &*reading), ("doing", &doing), ("extras", &extras), ("text", &text)];
         format!("<div class=\"chapter-head\">\n\n{}\n\n</div>", fill(&head, &values))
     }
+}
+
+/// Whether the exercise's section is on this page. So a page without a number can have exercises too.
+fn is_explained_on(page: &Page, exercise: &Exercise) -> bool {
+    exercise.link().split('#').next() == Some(&page.path)
 }
 
 /// Rounds to 5 minutes, or to 15 from one hour on, so that the estimate does not look exact.
@@ -199,6 +220,7 @@ mod tests {
             path: "ch03.md".into(),
             name: "3. Trees".into(),
             number: Some(3),
+            chapter: Some(3),
             core,
             extras,
             ..Page::default()
@@ -230,9 +252,27 @@ mod tests {
         assert_eq!(ask("all").unwrap(), "1 h");
         assert!(ask("none.md").is_err());
         assert_eq!(
-            times().head(&page(), &catalog(), "It goes on.", &English).replace('\u{a0}', " "),
+            times().head(&page(), &contents, &catalog(), "It goes on.", &English).replace('\u{a0}', " "),
             "<div class=\"chapter-head\">\n\n**About 25 min to read, 20 min to do, and 45 min more for all extras.** It goes on.\n\n</div>"
         );
+    }
+
+    #[test]
+    fn a_chapter_counts_with_its_design_task_and_without_its_hands_on_pages() {
+        let minutes = |count: usize| "a ".repeat(200 * count);
+        let book = [
+            crate::Document::new("3. Trees", "ch03.md", &minutes(10)),
+            crate::Document::new("Hands on", "ch03-hands-on.md", &minutes(50)),
+            crate::Document::new("Design task", "ch03-design-task.md", &minutes(15)),
+            crate::Document::new("Details", "details.md", &minutes(100)),
+        ];
+        let contents = Outline::collect(&book, "".as_ref());
+        let mut catalog = catalog();
+        catalog.exercises[1].chapter = "details.html#x".into();
+        let ask = |page| times().way(page, &contents, &catalog, &English).unwrap().replace('\u{a0}', " ");
+        assert_eq!(["ch03.md", "all", "hands-on", "extras"].map(ask), ["45 min", "1 h", "50 min", "1 h"]);
+        let head = |index: usize| times().head(&contents.pages[index], &contents, &catalog, "", &English);
+        assert!(!head(0).contains("extras") && head(2).contains("40\u{a0}min more"), "{}", head(2));
     }
 
     #[test]

@@ -89,7 +89,9 @@ pub(crate) fn describe<'a>(book: &mut BookConfig, translator: &'a Translator) ->
 fn write(workspace: &Workspace, code: &str, output: &Path) -> Result<Edition> {
     let catalog = catalog::read(&catalog::file(workspace, code));
     let catalog = catalog.map_err(|problem| anyhow!("{}", problem.relative_to(&workspace.root)))?;
-    let translator = Arc::new(Translator::new(workspace, catalog)?);
+    let mut translator = Translator::new(workspace, catalog)?;
+    translator.code = Some(code.into());
+    let translator = Arc::new(translator);
     let output = output.join(code);
     let mut book = pages::load(workspace, Some(&output))?;
     let name = describe(&mut book.config.book, &translator).unwrap_or(code).into();

@@ -23,6 +23,8 @@ const LONG_CELL: usize = 16;
 
 /// The translator for one language.
 pub(crate) struct Translator {
+    /// The edition that is being built, if any.
+    pub(crate) code: Option<String>,
     catalog: Catalog,
     pub(crate) elsewhere: Elsewhere,
     notes: Mutex<Notes>,
@@ -37,7 +39,12 @@ struct Notes {
 
 impl Translator {
     pub(crate) fn new(workspace: &Workspace, catalog: Catalog) -> Result<Translator> {
-        Ok(Translator { catalog, elsewhere: Elsewhere::read(workspace)?, notes: Mutex::default() })
+        Ok(Translator {
+            code: None,
+            catalog,
+            elsewhere: Elsewhere::read(workspace)?,
+            notes: Mutex::default(),
+        })
     }
 
     /// Takes all lookups so far, including duplicates.
@@ -88,6 +95,10 @@ impl Translator {
 }
 
 impl Language for Translator {
+    fn code(&self) -> Option<&str> {
+        self.code.as_deref()
+    }
+
     fn at(&self, file: &Path, line: usize) {
         let mut notes = self.notes();
         (notes.file, notes.line) = (file.into(), line);

@@ -130,7 +130,9 @@ impl AfterCore {
 
         let (name, page) = match &self.chapter {
             Some(Catalog { lab, title, exercises, .. }) => {
-                let section = exercises.first().map_or("", |exercise| &exercise.chapter);
+                // An extra's section may be on another page than the chapter's own.
+                let first = exercises.iter().find(|exercise| exercise.core).or(exercises.first());
+                let section = first.map_or("", |exercise| &exercise.chapter);
                 (format!("Chapter {lab}: {title}"), section.split('#').next().unwrap_or_default())
             }
             None => ("Graduation".into(), "graduation.html"),

@@ -9,6 +9,7 @@ pub mod experiment_runs;
 pub mod hints;
 pub mod labs;
 pub mod mistakes;
+pub mod pages;
 pub mod patches;
 pub mod programs;
 pub mod promises;

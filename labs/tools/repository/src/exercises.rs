@@ -6,6 +6,7 @@ use lessons::exercise_id;
 use lessons::exercises::Exercise;
 use lessons::labs::Lab;
 use lessons::section::Section;
+use lessons::sessions::markdown;
 
 use crate::lab_name::LabName;
 use crate::repo::Repo;
@@ -42,17 +43,19 @@ impl Repo {
         Ok((lab.clone(), found))
     }
 
-    /// The link to the book's run without a promise, on the page of the lab's first exercise.
+    /// The link to the book's run without a promise, on the page of the lab's core exercises.
     pub fn address_without(&self, lab: &Lab, promise: &str) -> Result<String> {
-        let first = self.exercises_and_task(lab)?.into_iter().next().unwrap_or_default();
-        Ok(format!("{}#without-{promise}", first.chapter.split('#').next().unwrap_or_default()))
+        let all = self.exercises_and_task(lab)?;
+        let first = all.iter().find(|exercise| exercise.core).or(all.first());
+        let section = first.map_or("", |exercise| &exercise.chapter);
+        Ok(format!("{}#without-{promise}", section.split('#').next().unwrap_or_default()))
     }
 
     /// The section at an address such as `ch00-the-wire.html#hello`.
     pub fn section(&self, address: &str) -> Option<Section> {
         let (page, fragment) = address.split_once(".html#")?;
         let text = files::read(&self.path(format!("book/src/{page}.md"))).ok()?;
-        let headings = text.lines().filter(|line| line.starts_with("##"));
+        let headings = markdown::prose(&text).map(|(_, line)| line).filter(|line| line.starts_with('#'));
         headings
             .map(|line| Section::of(line.trim_start_matches('#')))
             .find(|section| section.fragment == fragment)

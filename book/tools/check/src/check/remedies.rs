@@ -1,11 +1,12 @@
 //! Ties each remedy in a table of "Edge cases" to a session that follows it on real servers.
 //!
-//! The page's claims quote the remedy, and the next session in that file is its test. So a remedy cannot be
-//! added or reworded without a look at its test.
+//! The chapter's claims quote the remedy, and the next session in that file is its test. So a remedy cannot
+//! be added or reworded without a look at its test.
 
 use std::path::Path;
 use std::sync::LazyLock;
 
+use lessons::pages::claims_cover;
 use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd};
 use regex::Regex;
 
@@ -29,7 +30,8 @@ pub(super) fn check(workspace: &Workspace) -> Vec<Problem> {
     let folder = workspace.root.join(CLAIMS);
     let mut problems = Vec::new();
     for file in crate::files(&workspace.src(), "*.md") {
-        let is_claim = |one: &&Session| one.file.starts_with(&folder) && file.ends_with(&one.page);
+        let page = file.file_name().unwrap_or_default().to_string_lossy();
+        let is_claim = |one: &&Session| one.file.starts_with(&folder) && claims_cover(&one.page, &page);
         let sessions: Vec<&Session> = library.sessions().filter(is_claim).collect();
         let mut claims: Vec<&Path> = sessions.iter().map(|session| session.file.as_path()).collect();
         claims.dedup();

@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Result, bail};
+use lessons::pages::claims_cover;
 
 use super::{fixes, load, pairwise, read};
 use book_preprocessor::markdown;
@@ -107,10 +108,14 @@ impl SessionLibrary {
             for block in book_preprocessor::session::blocks(&chapter.content) {
                 library.add(&page, &workspace.src().join(path), block);
             }
+            let covered = book.book.chapters().filter(|other| {
+                other.source_path.as_ref().is_some_and(|other| claims_cover(&page, &other.to_string_lossy()))
+            });
+            let covered: Vec<&str> = covered.map(|other| other.content.as_str()).collect();
             let patterns = [page.to_string(), page.replace(".md", "/*.md")];
             for file in patterns.iter().flat_map(|pattern| crate::files(&folder, pattern)) {
                 let claims = read(&file);
-                problems.extend(check_quotations(&file, &claims, &chapter.content));
+                problems.extend(check_quotations(&file, &claims, &covered));
                 for block in markdown::blocks(&claims, "session") {
                     match Block::parse(&block) {
                         Ok(block) => library.add(&page, &file, block),
@@ -138,10 +143,14 @@ impl SessionLibrary {
         }
     }
 
-    /// The session that `NAME` or `OTHER.md#NAME` means on `page`.
+    /// The session that `NAME` or `OTHER.md#NAME` means on `page`. If the page has none of that name, it may
+    /// be on another page that its claims cover.
     pub(super) fn find(&self, page: &str, reference: &str) -> Result<&Session> {
         let (page, name) = reference.split_once('#').unwrap_or((page, reference));
-        let mut found = self.sessions.iter().filter(|session| session.page == page && session.name == name);
+        let named = || self.sessions.iter().filter(|session| session.name == name);
+        let is_own = named().any(|session| session.page == page);
+        let mut found = named()
+            .filter(|session| if is_own { session.page == page } else { claims_cover(page, &session.page) });
         match (found.next(), found.next()) {
             (Some(session), None) => Ok(session),
             (None, _) => bail!("{page} has no session `{name}`"),
@@ -280,12 +289,12 @@ impl Expansion<'_> {
     }
 }
 
-/// Reports each `> quotation` that is not on the page, so that no test outlives its claim.
-fn check_quotations(file: &Path, claims: &str, page: &str) -> Vec<Problem> {
+/// Reports each `> quotation` that is on none of the pages, so that no test outlives its claim.
+fn check_quotations(file: &Path, claims: &str, pages: &[&str]) -> Vec<Problem> {
     let words =
         |text: &str| text.split_whitespace().filter(|word| *word != ">").collect::<Vec<_>>().join(" ");
-    let page = words(page);
-    let stale =
-        markdown::prose(claims).filter(|(_, text)| text.starts_with("> ") && !page.contains(&words(text)));
+    let pages: Vec<String> = pages.iter().map(|page| words(page)).collect();
+    let is_said = |quotation: &str| pages.iter().any(|page| page.contains(quotation));
+    let stale = markdown::prose(claims).filter(|(_, text)| text.starts_with("> ") && !is_said(&words(text)));
     stale.map(|(line, _)| Problem::new(file, line, "the page does not say this")).collect()
 }

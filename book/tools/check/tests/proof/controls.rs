@@ -268,8 +268,8 @@ fn an_experiment_follows_its_controls() {
 }
 
 #[test]
-fn promises_and_riddles_follow_their_buttons() {
-    with_each_device("ch01-one-replica.html", |user| {
+fn a_riddle_follows_its_buttons() {
+    with_each_device("ch01-design-task.html", |user| {
         user.reader.value("element('ha-riddle')");
         user.activate("first()");
         user.activate("labelled('Show a hint')");
@@ -278,8 +278,13 @@ fn promises_and_riddles_follow_their_buttons() {
         user.activate("part('.riddle-choices button')");
         user.reader.holds("/^(Right|Not this one)/.test(part('.play-verdict').textContent)");
         user.assert_arrows_stay();
+    });
+}
 
-        user.reader.value("history.replaceState(null, '', location.pathname), element('ha-promises')");
+#[test]
+fn a_promise_follows_its_buttons() {
+    with_each_device("ch01-one-replica.html", |user| {
+        user.reader.value("element('ha-promises')");
         user.activate("labelled('Take it away')");
         user.wait("part('.fork')");
         user.assert_arrows_stay();
@@ -295,7 +300,7 @@ fn promises_and_riddles_follow_their_buttons() {
 #[test]
 fn a_quiz_takes_each_kind_of_answer() {
     let part = |selector: &str| find(&format!("ha-quiz[data-mixed] {selector}"));
-    with_each_device("ch02-offsets.html", |user| {
+    with_each_device("ch02-design-task.html", |user| {
         user.activate(&part(".quiz-chapters summary"));
         user.check(&part("[type=checkbox]"));
         user.reader.holds("haQuiz.storage.isRead(haQuiz.bank.chapters[0])");

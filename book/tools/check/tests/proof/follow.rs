@@ -37,7 +37,7 @@ fn no_page_hides_an_action_or_uses_the_port_of_airplay() {
 fn the_buttons_copy_the_text_that_is_checked() {
     let Some(mut reader) = Reader::new() else { return };
     let groups = follow::sections(&Workspace::find().unwrap()).unwrap();
-    for (language, page) in [("", "ch08-redirection"), ("zh-CN/", "graduation")] {
+    for (language, page) in [("", "cluster-details"), ("zh-CN/", "graduation")] {
         let expected: Vec<String> =
             groups.iter().filter(|group| group.name.starts_with(page)).flat_map(pasted).collect();
         assert!(expected.len() > 10, "{expected:?}");
@@ -54,7 +54,7 @@ fn the_buttons_copy_the_text_that_is_checked() {
 #[test]
 fn the_command_under_the_pointer_can_be_copied_alone() {
     let Some(mut reader) = Reader::new() else { return };
-    reader.open("ch08-redirection.html", 1440);
+    reader.open("ch06-building-a-cluster.html", 1440);
     assert_eq!(reader.value("document.querySelectorAll('.copy-line').length"), json!(0));
     let copied = reader.value(
         "window.texts = []; navigator.clipboard.writeText = async text => texts.push(text); \

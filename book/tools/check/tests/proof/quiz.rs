@@ -10,6 +10,7 @@ use serde_json::json;
 use crate::browser::{PAGES, Reader, on_disk};
 
 const CHAPTER: &str = "ch05-failing-over.html";
+const DESIGN_TASK: &str = "ch05-design-task.html";
 const EXERCISE: &str = "select('[data-exercise=\"5.2\"]')";
 
 fn open(reader: &mut Reader, page: &str, width: u32) {
@@ -158,7 +159,7 @@ fn a_score_appears_only_after_an_attempt(reader: &mut Reader) {
     reader.value("localStorage.clear()");
     open(reader, "understood.html", 800);
     assert_eq!(reader.value("document.querySelector('ha-understood').textContent"), "Not started");
-    open(reader, CHAPTER, 800);
+    open(reader, DESIGN_TASK, 800);
     reader.holds("[...document.querySelectorAll('.quiz-count')].every(count => count.textContent === '')");
     reader.value("select('[data-exercise=\"5.4\"]'); unfold()");
     reader.holds("answer(false).exercise === '5.4' && part('.quiz-count').textContent.startsWith('0 of ')");
@@ -187,6 +188,7 @@ fn the_score_of_a_round_says_why_it_differs_from_the_total(reader: &mut Reader) 
 }
 
 fn a_mixed_round_begins_with_its_chapter_and_repeats_only_attempted_ones(reader: &mut Reader) {
+    open(reader, DESIGN_TASK, 800);
     reader.value("localStorage.clear(); select('[data-mixed]')");
     assert_eq!(reader.value("chaptersOf(play(true))"), "5555555555");
     reader.value("attempt(2, { misses: 1 })");
@@ -199,6 +201,7 @@ fn a_mixed_round_begins_with_its_chapter_and_repeats_only_attempted_ones(reader:
 
 fn a_mixed_round_has_ten_questions_and_repeats_missed_ones(reader: &mut Reader) {
     begin(reader, 800);
+    open(reader, DESIGN_TASK, 800);
     reader.value("select('[data-mixed]'); [1, 2, 3, 4].forEach(chapter => attempt(chapter, { streak: 1 }))");
     reader.holds(
         "var missed = play(false); new Set(missed).size === 10 && /^5{5}[1234]{5}$/.test(chaptersOf(missed))",

@@ -43,7 +43,7 @@ fn the_cheat_sheet_has_every_chapter_and_prints_on_about_six_pages() {
     };
     for language in ["", "zh-CN/"] {
         reader.open(&format!("{language}cheat-sheet.html"), 360);
-        let chapters = reader.value(&titles(".chapter a[href^=ch0], .chapter a[href^=ch1]"));
+        let chapters = reader.value(&titles(".chapter a:is([href^=ch0], [href^=ch1]):not(.section a)"));
         assert_eq!(reader.value(&titles("h2[id^=chapter-]")), chapters);
         let items = "[...document.querySelectorAll('.sheet li')]";
         reader.holds(&format!("{items}.length > 0 && {items}.every(item => item.querySelector('a'))"));

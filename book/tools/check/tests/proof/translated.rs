@@ -53,7 +53,7 @@ fn experiments_riddles_and_questions_are_chinese(reader: &mut Reader) {
     open(reader, FAILOVER, "#without-a-majority-of-all");
     reader.value("element('ha-promises')");
     reader.holds("isChinese('.fork p') && isChinese('.promise-toggle')");
-    open(reader, FAILOVER, "");
+    open(reader, "ch05-design-task.html", "");
     reader.value("element('ha-riddle')");
     reader.click("first()");
     reader.holds("isChinese('.riddle-choices button') && isChinese('.riddle-experiment p')");

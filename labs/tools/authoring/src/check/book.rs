@@ -27,7 +27,13 @@ pub(crate) fn check(repo: &Repo, exercise: &Exercise, minutes: &toml::Table, pro
     if exercise.world.is_some() {
         return;
     }
-    let page = exercise.chapter.split('#').next().unwrap_or_default().replace(".html", ".md");
+    // The table of extras is on the design task's page, wherever their sections are.
+    let design_task = lessons::pages::design_task(exercise.id.lab);
+    let page = if !exercise.core && repo.path("book/src").join(&design_task).exists() {
+        design_task
+    } else {
+        exercise.chapter.split('#').next().unwrap_or_default().replace(".html", ".md")
+    };
     let text = files::read(&repo.path("book/src").join(&page)).unwrap_or_default();
     if let Some(problem) = mismatch(&text, exercise, exercise.priority()) {
         problems.push(format!("book/src/{page}: {problem}"));

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
+use crate::pages::chapter_of;
 use crate::sessions::markdown::{self, LineError, Part};
 use crate::sessions::{Action, Block};
 
@@ -22,7 +23,11 @@ pub struct Group {
 }
 
 /// The name of a group in the whole book: `ch01-writable` for the blocks `writable` of `ch01-one-replica.md`.
+/// Readers type that name, so a block that begins with a chapter's prefix keeps it on any page.
 pub fn group_name(page: &str, block: &str) -> String {
+    if chapter_of(block).is_some() {
+        return block.into();
+    }
     format!("{}-{block}", page.split(['-', '.']).next().unwrap_or(page))
 }
 
@@ -115,6 +120,12 @@ mod tests {
         assert_eq!(sizes(format!("{a}{unnamed}{a}{b}## Next\n{unnamed}")), Some(vec![3, 1, 1]));
         assert_eq!(sizes(format!("{a}### Next\n{a}")), None);
         assert_eq!(sizes(format!("{a}{b}{a}")), None);
+    }
+
+    #[test]
+    fn a_full_name_is_kept_on_any_page() {
+        assert_eq!(group_name("ch06-building.md", "ch08-create"), "ch08-create");
+        assert_eq!(group_name("ch06-building.md", "check-slots"), "ch06-check-slots");
     }
 
     #[test]

@@ -94,7 +94,7 @@ fn check_ports(repo: &Repo, group: Option<&Group>) -> Result<()> {
         return ports::taken(repo, &Vec::from_iter(group.ports())).map_or(Ok(()), |message| bail!(message));
     }
     let nodes = Plan { shape: Shape::Cluster, ..Plan::default() }.nodes();
-    let groups = pages::groups(repo, |_| true).unwrap_or_default();
+    let groups = pages::groups(repo).unwrap_or_default();
     let all = nodes.iter().flat_map(Node::ports).chain(groups.iter().flat_map(Group::ports));
     if let Some(message) = ports::taken(repo, &Vec::from_iter(all)) {
         say!("warning: {message}\n");

@@ -1,9 +1,8 @@
 //! `--without`: nodes that break a promise. They are built by [`crate::programs::mine`], and started with
 //! the names of the known mistakes that remove the promise.
 
-use std::fs;
-
 use anyhow::{Context, Result, bail};
+use formats::files;
 use lessons::exercise_id::ExerciseId;
 use lessons::promises::{self, Promise};
 use lessons::terminal_experiments::{self, Recipe, TerminalExperiment};
@@ -108,15 +107,14 @@ impl Missing {
     /// The link to the section whose terminal block removes this promise, if the chapter has one. It is read
     /// from the page, so that no second list has to be kept in step with the blocks.
     pub(crate) fn section(&self, repo: &Repo) -> Result<Option<String>> {
-        let address = self.address(repo)?;
-        let (page, _) = address.split_once('#').unwrap_or_default();
-        let source = repo.path("book/src").join(page).with_extension("md");
-        let mut section = page.to_owned();
-        for line in fs::read_to_string(source).unwrap_or_default().lines() {
-            if let Some(id) = heading_id(line) {
-                section = format!("{page}#{id}");
-            } else if removed_promise(line).is_some_and(|name| self.is_called(name)) {
-                return Ok(Some(section));
+        for (page, text) in pages_of(repo, self.chapter)? {
+            let mut section = page.clone();
+            for line in text.lines() {
+                if let Some(id) = heading_id(line) {
+                    section = format!("{page}#{id}");
+                } else if removed_promise(line).is_some_and(|name| self.is_called(name)) {
+                    return Ok(Some(section));
+                }
             }
         }
         Ok(None)
@@ -130,6 +128,18 @@ impl Missing {
             mistakes => mistakes.iter().find_map(keeper),
         }
     }
+}
+
+/// The address and the source of each page of a chapter.
+fn pages_of(repo: &Repo, chapter: u32) -> Result<Vec<(String, String)>> {
+    let mut pages = Vec::new();
+    for path in files::sorted_entries(&repo.path("book/src"))? {
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        if lessons::pages::chapter_of(&name) == Some(chapter) {
+            pages.push((name.replace(".md", ".html"), files::read(&path)?));
+        }
+    }
+    Ok(pages)
 }
 
 /// The ID in a heading such as `## Run it {#run-it}`.
@@ -220,11 +230,8 @@ mod tests {
         let repo = Repo::find().unwrap();
         let sections = all(&repo).unwrap().into_iter().filter_map(|missing| missing.section(&repo).unwrap());
         let sections = Vec::from_iter(sections);
-        for lab in 0..=9 {
-            let address = repo.address_without(repo.lab(lab).unwrap(), "").unwrap();
-            let (name, _) = address.split_once(".html").unwrap();
-            let page = fs::read_to_string(repo.path(format!("book/src/{name}.md"))).unwrap();
-            let prefix = format!("{name}.html#");
+        for (name, page) in (0..=9).flat_map(|chapter| pages_of(&repo, chapter).unwrap()) {
+            let prefix = format!("{name}#");
             let ids = Vec::from_iter(sections.iter().filter_map(|section| section.strip_prefix(&prefix)));
             assert_eq!(ids.len(), page.matches(" --without ").count(), "{name}: {ids:?}");
             for id in ids {
@@ -237,7 +244,7 @@ mod tests {
     #[test]
     fn older_programs_find_the_mistakes_of_all_recipes_when_they_update_a_handout() {
         let repo = Repo::find().unwrap();
-        let file = fs::read_to_string(repo.path("solutions/lab-6-sharding/terminal.toml")).unwrap();
+        let file = files::read(&repo.path("solutions/lab-6-sharding/terminal.toml")).unwrap();
         for missing in all(&repo).unwrap() {
             for mistake in missing.mistakes().iter().filter(|own| !missing.promise.mistakes.contains(own)) {
                 assert!(file.contains(&format!("\"{mistake}\"")), "{mistake}");

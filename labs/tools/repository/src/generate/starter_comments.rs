@@ -118,7 +118,11 @@ pub(crate) fn with_notes(
 
 fn note(repo: &Repo, lab: &Lab, exercise: &Exercise) -> String {
     let kind = if exercise.core { "Core exercise" } else { "Optional extra" };
+    let is_in_details = lessons::pages::DETAILS
+        .iter()
+        .any(|(page, _)| exercise.chapter.starts_with(&page.replace(".md", ".html")));
     match repo.section(&exercise.chapter) {
+        Some(section) if is_in_details => format!("{kind}. See Operations, \"{}\".", section.title),
         Some(section) => format!("{kind}. See chapter {}, \"{}\".", lab.id, section.title),
         // `reset` generates starters too, and must work if the learner has edited the book.
         None => format!("{kind}. See chapter {}.", lab.id),

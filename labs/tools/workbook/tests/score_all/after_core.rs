@@ -34,7 +34,7 @@ fn assert_overview(copy: &TempDir, parts: &[&str]) -> String {
 fn the_design_task_comes_first_then_the_drill_the_riddle_and_the_next_chapter() {
     let copy = untouched_copy();
     pass_core(&copy, 1, None);
-    let design = ["core: 3 of 3", "Next  1.10 ", "http://localhost:3000/ch01-one-replica.html#"];
+    let design = ["core: 3 of 3", "Next  1.10 ", "http://localhost:3000/ch01-design-task.html#"];
     assert_overview(&copy, &design);
     assert_overview(&copy, &["Next  1.10 ", "Then  cargo workbook drill 1", "Then  Chapter 2", "watch 1.10"]);
     assert!(assert_says(&copy, &["hint"], "hint 1.10\n").contains("You can skip the design task"));

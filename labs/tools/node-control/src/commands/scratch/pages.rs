@@ -16,12 +16,12 @@ const REQUIREMENTS: [(&str, Product, [u32; 2]); 3] = [
     ("valkey-9", Product::Valkey, [9, 0]),
 ];
 
-/// The groups of each page whose file name `is_wanted` accepts. An operator's pages start no servers.
-pub(super) fn groups(repo: &Repo, is_wanted: impl Fn(&str) -> bool) -> Result<Vec<Group>> {
+/// The groups of all pages. An operator's pages start no servers.
+pub(super) fn groups(repo: &Repo) -> Result<Vec<Group>> {
     let mut groups = Vec::new();
     for path in files::sorted_entries(&repo.path("book/src"))? {
         let page = path.file_name().unwrap_or_default().to_string_lossy();
-        if page.ends_with(".md") && Servers::of(&page) == Servers::Workbook && is_wanted(&page) {
+        if page.ends_with(".md") && Servers::of(&page) == Servers::Workbook {
             let parsed = lessons::sessions::groups(&page, &read_source(&path)?);
             groups.extend(parsed.map_err(|error| anyhow!("{page}:{}: {}", error.line, error.what))?);
         }
@@ -29,20 +29,23 @@ pub(super) fn groups(repo: &Repo, is_wanted: impl Fn(&str) -> bool) -> Result<Ve
     Ok(groups)
 }
 
-/// The group with this name. The error lists the other groups of its page.
+/// The group with this name, on whichever page. The error lists the other groups of its chapter.
 pub(super) fn find(repo: &Repo, name: &str) -> Result<Group> {
-    let is_its_page = |page: &str| format!("{name}-").starts_with(&lessons::sessions::group_name(page, ""));
-    let mut groups = groups(repo, is_its_page)?;
-    if let Some(index) = groups.iter().position(|group| group.name.as_deref() == Some(name)) {
-        return Ok(groups.swap_remove(index));
+    let (mut found, others): (Vec<_>, Vec<_>) =
+        groups(repo)?.into_iter().partition(|group| group.name.as_deref() == Some(name));
+    ensure!(found.len() < 2, "the book has several sections named {name:?}");
+    if let Some(group) = found.pop() {
+        return Ok(group);
     }
-    let others = Vec::from_iter(groups.into_iter().filter_map(|group| group.name));
+    let mut others = Vec::from_iter(others.into_iter().filter_map(|group| group.name));
+    others.retain(|other| other.split('-').next() == name.split('-').next());
     ensure!(
         !others.is_empty(),
         "the book has no section named {name:?}. Copy the name from the first line of a terminal block, as in \
          `ch01-writable`"
     );
-    bail!("the book has no section named {name:?}. That page has: {}", others.join(", "))
+    others.sort();
+    bail!("the book has no section named {name:?}. That chapter has: {}", others.join(", "))
 }
 
 /// Fails if the group needs a program of Redis or Valkey that is missing, or not the one that `#on` names.
@@ -110,7 +113,7 @@ mod tests {
     #[test]
     fn each_first_line_in_the_book_finds_its_own_group() {
         let repo = Repo::find().unwrap();
-        let mut groups = groups(&repo, |_| true).unwrap();
+        let mut groups = groups(&repo).unwrap();
         groups.retain(|group| group.name.is_some());
         assert!(groups.len() > 50, "only {} groups were found", groups.len());
         for Group { name, blocks } in groups {
@@ -119,11 +122,13 @@ mod tests {
     }
 
     #[test]
-    fn an_unknown_name_gets_those_of_its_page() {
+    fn an_unknown_name_gets_those_of_its_chapter() {
         let error = |name| find(&Repo::find().unwrap(), name).unwrap_err().to_string();
         for name in ["ch01", "ch01-writeable"] {
-            assert!(error(name).contains("That page has: ch01-pair, "), "{}", error(name));
+            assert!(error(name).contains("That chapter has: ch01-"), "{}", error(name));
         }
+        // These groups are on a page of chapter 6, and under Operations.
+        assert!(["ch08-hand", "ch08-open"].iter().all(|name| error("ch08").contains(name)));
         for name in ["", "writable", "../ch01", "runbooks-cluster"] {
             assert!(error(name).contains("Copy the name"), "{}", error(name));
         }
