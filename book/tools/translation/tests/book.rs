@@ -349,3 +349,11 @@ fn part_titles_and_the_404_page_are_translated() {
     let [_, sidebar] = served(&book, "zh-CN", "/zh-CN/toc.html");
     has_all(&sidebar, &["class=\"part-title\">集群"]);
 }
+
+#[test]
+fn the_command_that_starts_the_book_names_the_edition() {
+    let book = Book::new(&[]);
+    book.write("src/a.md", "# A\n\n```console\n$ cargo workbook start\n```\n");
+    assert!(book.build().contains("data-copy=\"cargo workbook start --language zh-CN\""));
+    assert!(book.read("book/a.html").contains("data-copy=\"cargo workbook start\""));
+}

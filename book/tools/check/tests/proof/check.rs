@@ -380,3 +380,15 @@ fn a_quoted_text_needs_a_session_on_each_server() {
     one(&check(&entry.replace("#a", "#b"), both, "OOM …"), "book/src/a.md:3: ", "has no section `#b`");
     one(&check(&entry.replace("'a',", "'b',"), both, "OOM …"), "book/src/a.md:5: ", "no row for the table");
 }
+
+#[test]
+fn a_chapters_pages_are_short_and_their_groups_have_different_names() {
+    let book = SmallBook::new("# A\n\n```console ch01-pair\n$ ls\n```\n");
+    let check = |page: &str| {
+        book.write("book/src/ch01-b.md", page);
+        book.check(&[Part::Chapters])
+    };
+    assert_eq!(check(&"word ".repeat(4500)), [""; 0]);
+    one(&check(&"word ".repeat(4501)), "book/src/ch01-b.md: ", "has 4501 words");
+    one(&check("```console pair\n$ ls\n```\n"), "book/src/ch01-b.md:1: ", "a.md already has a group");
+}
