@@ -78,7 +78,7 @@ impl Migration {
     fn new() -> Migration {
         let slot = Slot::new(SLOT).expect("in range");
         let mut trace = Trace::new("Slot 9252 moves from A to B");
-        for host in ["client", "A", "B", "director"] {
+        for host in ["client", "A", "B", "tool"] {
             trace.host(host);
         }
         let mut nodes = [Node::new("A", 7001), Node::new("B", 7002)];
@@ -141,9 +141,9 @@ impl Migration {
             NodeCommand::Node { at, owner } => self.set_slot(at, "NODE B", SetSlot::Node(owner)),
             NodeCommand::GetKeys { at } => {
                 let name = self.node(at).name;
-                self.message("director", name, "GETKEYSINSLOT 1");
+                self.message("tool", name, "GETKEYSINSLOT 1");
                 let first = self.node(at).keys.keys().next().copied();
-                self.message(name, "director", first.map_or("no keys", |key| &key[key.len() - 1..]));
+                self.message(name, "tool", first.map_or("no keys", |key| &key[key.len() - 1..]));
                 NodeReply::Keys(first.into_iter().map(|key| Bytes::from_static(key.as_bytes())).collect())
             }
             NodeCommand::MigrateKeys { at, to, keys, .. } => self.migrate(at, to, &keys),
@@ -155,12 +155,12 @@ impl Migration {
 
     fn set_slot(&mut self, at: u16, label: &str, command: SetSlot<u16>) -> NodeReply {
         let name = self.node(at).name;
-        self.message("director", name, format!("SETSLOT {label}"));
+        self.message("tool", name, format!("SETSLOT {label}"));
         let before = state_label(&self.node(at).state);
         let reply = self.node(at).set_slot(command);
         let after = state_label(&self.node(at).state);
         self.trace.state(Millis(self.now), name, format!("{before} ⇨ {after}"));
-        self.message(name, "director", "OK");
+        self.message(name, "tool", "OK");
         reply
     }
 
@@ -170,14 +170,14 @@ impl Migration {
             let moving = self.node(at).keys.keys().find(|have| have.as_bytes() == &key[..]).copied();
             let Some(key) = moving else { continue };
             let short = &key[key.len() - 1..];
-            self.message("director", source, format!("MIGRATE {short}"));
+            self.message("tool", source, format!("MIGRATE {short}"));
             self.message(source, target, format!("RESTORE-ASKING {short}"));
             if let Some(value) = self.node(at).keys.get(key).copied() {
                 self.node(to).keys.insert(key, value);
             }
             self.message(target, source, "OK");
             self.node(at).keys.remove(key);
-            self.message(source, "director", "OK");
+            self.message(source, "tool", "OK");
         }
         NodeReply::Ok
     }
