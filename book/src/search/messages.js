@@ -143,7 +143,7 @@ Reflect.get(globalThis, "haSearch").messages = [
         texts: ["IOERR error or timeout", "BUSYKEY Target key name already exists"],
     },
     {
-        urls: ["runbooks.html#replace-cluster-node", "ch08-growing-and-shrinking.html#growing-and-shrinking"],
+        urls: ["runbooks.html#replace-cluster-node", "ch08-growing-and-shrinking.html#removing-a-master"],
         texts: ["Can't forget my master", "I tried hard but I can't forget myself", "I can only replicate a master, not a replica"],
     },
     {
