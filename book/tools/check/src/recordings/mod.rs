@@ -21,7 +21,6 @@ mod play_blocks;
 mod script;
 
 use anyhow::Result;
-use sim::nodes::stories;
 
 use book_preprocessor::data::Recording;
 
@@ -35,7 +34,7 @@ type Record = fn(&Scripts) -> Result<Recorded>;
 /// Each chapter's function for unscripted recordings. Their names start with the chapter's prefix.
 const CHAPTERS: [(&str, Record); 12] = [
     ("ch00", |_| Ok(ch00::all().into_iter().map(|(name, trace)| (name, trace.into())).collect())),
-    ("ch01", |_| Ok(vec![("ch01-full-sync", stories::full_synchronisation().into())])),
+    ("ch01", |_| Ok(Vec::new())),
     ("ch02", |_| Ok(ch02::all())),
     ("ch03", |_| Ok(ch03::all())),
     ("ch04", ch04::all),

@@ -1,4 +1,4 @@
-//! The run that chapter 1 shows first, and the hosts that it begins with.
+//! A replica's first synchronisation, and the hosts that it begins with.
 
 use super::{Group, NodeHost, config};
 use crate::trace::{Kind, Trace};
