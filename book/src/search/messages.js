@@ -126,7 +126,7 @@ Reflect.get(globalThis, "haSearch").messages = [
         texts: ["FAIL message received from … about", "Node … reported node … as not reachable"],
     },
     {
-        urls: ["cluster-details.html#two-with-one-epoch"],
+        urls: ["ch09-election.html#two-with-one-epoch"],
         texts: ["configEpoch collision with node"],
     },
     {

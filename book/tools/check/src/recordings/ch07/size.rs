@@ -41,14 +41,14 @@ fn deaths(run: Run) -> Vec<Detection> {
     }
 }
 
-/// The traffic of 200 nodes on 20 machines, compared with published figures.
+/// The traffic of 200 nodes on 20 machines, compared with the figures that are often quoted.
 fn bandwidth() -> Table {
     let sizes = [TIMEOUT, Millis::from_secs(20)].map(|timeout| of(200, timeout));
     let mut table = Table::new(
         "Traffic of one of 20 machines, with 200 nodes",
         &[("node timeout", Unit::Number), ("15 s", Unit::BitsPerSecond), ("20 s", Unit::BitsPerSecond)],
     )
-    .row(["published".into(), 25e6.into(), "< 15 Mb/s".into()]);
+    .row(["often quoted".into(), 25e6.into(), "< 15 Mb/s".into()]);
     let mut row = |what: &str, bits: &dyn Fn(Size) -> f64| {
         let [short, long] = sizes.map(|size| Cell::from(bits(size)));
         table.rows.push(vec![what.into(), short, long]);
