@@ -112,7 +112,7 @@ Reflect.get(globalThis, "haSearch").messages = [
         texts: ["FAILOVER not allowed in cluster mode", "You should send CLUSTER FAILOVER to a replica", "REPLICAOF not allowed in cluster mode"],
     },
     {
-        urls: ["troubleshooting.html#no-cluster-failover", "ch09-manual-failover.html#by-hand"],
+        urls: ["troubleshooting.html#no-cluster-failover", "ch09-manual-failover.html#force-and-takeover"],
         texts: ["Master is down or failed, please use CLUSTER FAILOVER FORCE", "Failover attempt expired", "Disconnected from master for longer than allowed"],
     },
 
