@@ -110,7 +110,7 @@ export const CHAPTERS = {
         ],
     },
     ch06: {
-        commands: ["SET basket:ada book", "GET basket:ada", "MGET <key> <key>", "RENAME <key> <key>", "CLUSTER KEYSLOT <key>", "CLUSTER NODES", "DBSIZE"],
+        commands: ["SET ada:cart book", "GET ada:cart", "MGET <key> <key>", "RENAME <key> <key>", "CLUSTER KEYSLOT <key>", "CLUSTER NODES", "DBSIZE"],
         note: t("The live nodes are the shop's cluster. Its proxy appears only in the hints."),
         tickets: [
             {
@@ -120,8 +120,8 @@ export const CHAPTERS = {
             },
             {
                 promises: ["same-tag-same-slot", "replies-stay-with-their-commands"],
-                title: t("Complaints about the new basket page"),
-                text: t("The shop keeps some data in a cluster, and some behind a proxy. Its new basket page works on a developer's single server, but not in production. The old page used one key per command, and still works. All servers are running."),
+                title: t("Complaints about the new cart page"),
+                text: t("The shop keeps some data in a cluster, and some behind a proxy. Its new cart page works on a developer's single server, but not in production. The old page used one key per command, and still works. All servers are running."),
             },
         ],
     },

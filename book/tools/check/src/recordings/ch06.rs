@@ -8,7 +8,7 @@ use bus::{Gossip, HEADER_LEN, Header, Kind};
 use bytes::BytesMut;
 use core_types::{Epoch, NodeId, Offset, Rng, Slot, SlotSet};
 use solution_6::compare::{self, KEYS, Keys, Scheme};
-use solution_6::{BITMAP_LEN, Ring, batches, key_slot, to_bitmap};
+use solution_6::{BITMAP_LEN, batches, key_slot, to_bitmap};
 
 use book_preprocessor::data::{Axis, Plot, Recording, Shape, Table, Unit};
 
@@ -18,7 +18,6 @@ pub(super) fn all() -> Vec<(&'static str, Recording)> {
         ("ch06-one-more", one_more(&keys).into()),
         ("ch06-comparison", comparison(&keys).into()),
         ("ch06-architectures", architectures::table().into()),
-        ("ch06-small-ring", small_ring().into()),
         ("ch06-pipeline", pipeline().into()),
         ("ch06-heartbeat", heartbeat().into()),
     ]
@@ -78,23 +77,6 @@ fn round(number: f64) -> f64 {
     (number * 10.0).round() / 10.0
 }
 
-/// A ring of three servers with four points each, point by point.
-fn small_ring() -> Table {
-    let ring = Ring::with_points(&compare::servers(3), 4);
-    let mut table = Table::new(
-        "A ring of three servers, four points each",
-        &[("point", Unit::Number), ("server", Unit::Number), ("share of the ring", Unit::Percent)],
-    );
-    let mut before = ring.points().last().map_or(0, |point| point.at);
-    for point in ring.points() {
-        let arc = f64::from(point.at.wrapping_sub(before)) / 2f64.powi(32);
-        let name = compare::servers(3)[point.server].name.clone();
-        table = table.row([format!("`{:08x}`", point.at).into(), name.into(), round(100.0 * arc).into()]);
-        before = point.at;
-    }
-    table
-}
-
 /// The round trips for 100 commands: unbatched, with a new batch whenever the target node changes, and with
 /// one batch per node.
 fn pipeline() -> Table {
@@ -128,10 +110,10 @@ fn heartbeat() -> Table {
         &[
             ("nodes", Unit::Number),
             ("nodes described", Unit::Number),
-            ("bytes", Unit::Number),
-            ("slot bitmap", Unit::Percent),
-            ("bytes with 65,536 slots", Unit::Number),
-            ("slot bitmap", Unit::Percent),
+            ("bytes with 16384 slots", Unit::Number),
+            ("share of the 2 KB bitmap", Unit::Percent),
+            ("bytes with 65536 slots", Unit::Number),
+            ("share of the 8 KB bitmap", Unit::Percent),
         ],
     );
     for nodes in [3, 6, 30, 200, 1000] {
@@ -188,4 +170,27 @@ fn ping(others: usize) -> usize {
     beat(&mut packet, Kind::Ping, &header, gossip, &[]);
     assert!(packet.len() >= HEADER_LEN);
     packet.len()
+}
+
+#[cfg(test)]
+mod tests {
+    use regex::Regex;
+
+    const PAGE: &str = include_str!("../../../../src/ch06-distributing-data.md");
+    const FIGURE: &str = include_str!("../../../../src/figures/ch06-join.svg");
+
+    /// The worked example is a terminal session, so no script can record its figure. The session is run
+    /// against real servers, and this test ties the drawing to it.
+    #[test]
+    fn the_worked_examples_figure_has_only_keys_and_numbers_of_its_session() {
+        let blocks = PAGE.split("```").filter(|block| block.starts_with("session join"));
+        let key_or_number = Regex::new(r"(user:)?\d+").unwrap();
+        let in_session: Vec<&str> =
+            blocks.flat_map(|block| key_or_number.find_iter(block)).map(|found| found.as_str()).collect();
+
+        let labels = Regex::new("<[^>]*>").unwrap().replace_all(FIGURE, " ");
+        for found in key_or_number.find_iter(&labels) {
+            assert!(in_session.contains(&found.as_str()), "the session does not show {}", found.as_str());
+        }
+    }
 }
