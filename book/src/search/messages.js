@@ -112,7 +112,7 @@ Reflect.get(globalThis, "haSearch").messages = [
         texts: ["FAILOVER not allowed in cluster mode", "You should send CLUSTER FAILOVER to a replica", "REPLICAOF not allowed in cluster mode"],
     },
     {
-        urls: ["troubleshooting.html#no-cluster-failover", "ch09-manual-failover.html#by-hand"],
+        urls: ["troubleshooting.html#no-cluster-failover", "ch09-manual-failover.html#force-and-takeover"],
         texts: ["Master is down or failed, please use CLUSTER FAILOVER FORCE", "Failover attempt expired", "Disconnected from master for longer than allowed"],
     },
 
@@ -126,7 +126,7 @@ Reflect.get(globalThis, "haSearch").messages = [
         texts: ["FAIL message received from … about", "Node … reported node … as not reachable"],
     },
     {
-        urls: ["cluster-details.html#two-with-one-epoch"],
+        urls: ["ch09-election.html#two-with-one-epoch"],
         texts: ["configEpoch collision with node"],
     },
     {
@@ -143,7 +143,7 @@ Reflect.get(globalThis, "haSearch").messages = [
         texts: ["IOERR error or timeout", "BUSYKEY Target key name already exists"],
     },
     {
-        urls: ["runbooks.html#replace-cluster-node", "ch08-growing-and-shrinking.html#growing-and-shrinking"],
+        urls: ["runbooks.html#replace-cluster-node", "ch08-growing-and-shrinking.html#removing-a-master"],
         texts: ["Can't forget my master", "I tried hard but I can't forget myself", "I can only replicate a master, not a replica"],
     },
     {
