@@ -87,7 +87,7 @@ fn reason(stage: &Stage, reply: &NodeReply) -> &'static str {
              with `replace`, or it would fail with BUSYKEY."
         }
         (Stage::MigrateKeys { .. }, NodeReply::BusyKey) => {
-            "Clients use the source's copy until it has moved, so this director lets that copy win, and \
+            "Clients use the source's copy until it has moved, so this tool lets that copy win, and \
              repeats the same `MigrateKeys` with `replace`."
         }
         (_, NodeReply::NoReply) => {
