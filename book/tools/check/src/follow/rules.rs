@@ -82,6 +82,11 @@ fn check_step(action: &Action, group: &Group) -> Result<()> {
         Regex::new(pattern)?;
     }
     let Some(command) = action.command() else { return Ok(()) };
+    if matches!(action, Action::Wait { .. }) {
+        // A Copy runs the wait as `ha-cli --until`. Another program's arguments would go to port 6379.
+        let program = command.split(' ').next().unwrap_or_default();
+        ensure!(program.ends_with("-cli"), "`{command}`: only a client can wait, so use `#repeat`");
+    }
     ensure!(!command.contains(" %"), "`{command}`: job numbers depend on the reader's other jobs");
     ensure!(
         !command.contains("cluster up --") || command.contains("--port"),
@@ -125,6 +130,7 @@ mod tests {
             "#kill 7100",
             "#start ha-server --port 7101",
             "#file a ~ b",
+            "#wait grep a 7100.log ~ b",
             "#wait ha-cli -p 7100 GETDEL a ~ b",
             "#wait ha-cli -p 7100 CLUSTER REPLICATE a ~ OK",
         ] {
