@@ -152,7 +152,7 @@ mod tests {
         assert_eq!(reported(&format!("## Edge cases\n\n### A case\n\n{table}"), ""), [5]);
         assert_eq!(reported("## Edge cases\n\n<table></table>\n", ""), [3]);
         assert!(reported(&format!("{HEAD}\n## Summary\n\n{table}"), "").is_empty());
-        let subsection = format!("## For operators\n\n### Edge cases\n\n{table}\n### Settings\n\n{table}");
+        let subsection = format!("## Details\n\n### Edge cases\n\n{table}\n### Settings\n\n{table}");
         assert_eq!(reported(&subsection, ""), [5]);
     }
 }

@@ -99,9 +99,9 @@
         "data-that-lies-unevenly": ["大key", "大 key", "大ＫＥＹ"],
         "requests-that-come-unevenly": ["热点key"],
         "stale-reads": ["主从延迟"],
-        "a-name-and-a-number": ["运行ID"],
+        "run-id": ["运行ID"],
         "why-16384": ["为什么是16384个槽"],
-        "who-leads": ["How many sentinels do I need", "需要几个哨兵？"],
+        "how-many": ["How many sentinels do I need", "需要几个哨兵？"],
         "from-doubt-to-certainty": ["FAIL"],
         "the-backlog": ["What is the backlog?", "backlog zxqv"],
     };

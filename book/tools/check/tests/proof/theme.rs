@@ -109,11 +109,12 @@ fn the_search_loads_on_demand_and_understands_questions_and_other_names() {
 fn a_search_result_or_a_link_opens_the_fold_around_its_section() {
     const IS_SHOWN: &str = "document.getElementById(location.hash.slice(1)).closest('details').open";
     let Some(mut reader) = Reader::new() else { return };
-    reader.open("glossary.html?search=Planning%20a%20reshard", 1440);
-    let result = "document.querySelector('#mdbook-searchresults a[href$=\"#which-slots-move\"]')";
+    reader.open("glossary.html?search=Running%20an%20atomic%20slot%20migration", 1440);
+    let result = "document.querySelector('#mdbook-searchresults a[href$=\"#running-an-atomic-migration\"]')";
     let address = reader.value(&format!("until(() => {result}?.href.split('/').pop())"));
     reader.open(address.as_str().expect("a text"), 1440);
     reader.holds(IS_SHOWN);
+    reader.open("cluster-details.html", 1440);
     reader.holds("!document.getElementById('running-an-atomic-migration').checkVisibility()");
     reader.value(&format!("location.hash = 'running-an-atomic-migration', until(() => {IS_SHOWN})"));
     reader.assert_no_errors();
