@@ -54,8 +54,8 @@ pub enum Part {
     Links,
     /// Every exercise names a section that exists, and has a time estimate. Typed totals match the estimates.
     Exercises,
-    /// Each subject of the syllabus is taught in the course, each common mistake has evidence, and their tests
-    /// exist.
+    /// Each subject of the syllabus is taught in the course, each common mistake has evidence, and their
+    /// tests exist.
     Syllabus,
     /// Every module's "Differences from Redis" section is on the page of differences.
     Differences,
