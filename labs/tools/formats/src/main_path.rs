@@ -14,6 +14,12 @@ use crate::report::State;
 /// The chapter whose riddle continues the lab of bugs, because those bugs are in the cluster's failover.
 const RIDDLE_AFTER_BUGS: u32 = 9;
 
+/// The design task whose answer can run as a server.
+const SERVER_TASK: &str = "9.11";
+
+/// The hands-on page that runs the answer to [`SERVER_TASK`].
+const SERVER_PAGE: &str = "ch09-run-your-design.html";
+
 /// What is known about an exercise that the learner could work on.
 #[derive(Clone, Copy)]
 pub struct Status {
@@ -58,6 +64,8 @@ pub struct AfterCore {
     lab: u32,
     /// The design task, unless the lab has none or it is done.
     pub design: Option<Exercise>,
+    /// Whether the lab's design task is done, and can run as a server.
+    can_run_design: bool,
     /// What the drill runs, unless the lab has no drill or it has passed.
     drill: Option<&'static str>,
     /// Whether the chapter has a riddle that the learner has neither solved nor skipped.
@@ -97,6 +105,8 @@ impl AfterCore {
         AfterCore {
             lab,
             design: catalog.task.clone().filter(|task| !finished.contains(&task.id)),
+            can_run_design: catalog.task.as_ref().is_some_and(|task| task.id == SERVER_TASK)
+                && finished.contains(SERVER_TASK),
             drill,
             has_riddle: catalog.riddle && !finished.contains(&riddle_key(lab)),
             mentions_earlier_riddle: has_bugs && !finished.contains(&riddle_key(RIDDLE_AFTER_BUGS)),
@@ -121,6 +131,12 @@ impl AfterCore {
                 detail("Hint", format!("cargo workbook hint {id}")),
             ]);
         }
+        if self.is_server_page_next() {
+            lines.extend([
+                line("Next", format!("Run your design  (buy tickets from your {SERVER_TASK})")),
+                line("Read", book.url(SERVER_PAGE)),
+            ]);
+        }
         if let Some(what) = self.drill {
             lines.push(line("Then", format!("cargo workbook drill {lab}  ({what})")));
         }
@@ -140,12 +156,21 @@ impl AfterCore {
         lines.extend([line("Then", name), line("Read", book.url(page))]);
 
         lines.extend(self.way_to_skip().map(|command| line("Or skip", command)));
+        if self.can_run_design && !self.is_server_page_next() {
+            lines.push(line("Also", format!("Run your design: {}", book.url(SERVER_PAGE))));
+        }
         if self.mentions_earlier_riddle {
             lines.push(line("Also", riddle(RIDDLE_AFTER_BUGS)));
         }
 
         lines[0].label = "Next";
         lines
+    }
+
+    /// Nothing records that a page was read, so [`SERVER_PAGE`] stays the next step only until the step after
+    /// it, the drill, has passed.
+    fn is_server_page_next(&self) -> bool {
+        self.can_run_design && self.drill.is_some()
     }
 
     /// The command that skips the next step, if that step is optional.
@@ -156,6 +181,8 @@ impl AfterCore {
         };
         if self.design.is_some() {
             Some(format!("{go_on}  (nothing later needs the design task)"))
+        } else if self.is_server_page_next() {
+            Some(format!("{go_on}  (nothing later needs the page or the drill)"))
         } else if self.drill.is_some() {
             self.chapter.is_some().then(|| format!("{go_on}  (nothing later needs the drill)"))
         } else {

@@ -10,8 +10,15 @@ use sysinfo::{ProcessRefreshKind, ProcessStatus, UpdateKind};
 use crate::snapshot::snapshot;
 
 /// The servers that the book's sessions start.
-const SERVERS: [&str; 6] =
-    ["ha-server", "ha-proxy", "redis-server", "redis-sentinel", "valkey-server", "valkey-sentinel"];
+const SERVERS: [&str; 7] = [
+    "ha-server",
+    "ha-proxy",
+    "ticket-server",
+    "redis-server",
+    "redis-sentinel",
+    "valkey-server",
+    "valkey-sentinel",
+];
 
 /// Longer than the ten seconds that a master waits for its replicas at shutdown (`shutdown-timeout`).
 pub const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(15);
@@ -40,7 +47,7 @@ impl Process {
         self.pid.as_raw_nonzero().get().cast_unsigned()
     }
 
-    /// Whether this is our server or proxy, or a server of Redis or Valkey.
+    /// Whether this is one of our servers or our proxy, or a server of Redis or Valkey.
     pub fn is_server(&self) -> bool {
         SERVERS.contains(&self.name.as_str())
     }

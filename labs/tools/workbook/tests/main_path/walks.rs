@@ -4,6 +4,7 @@ use std::fs;
 
 use lessons::exercise_id::ExerciseId;
 use libtest_mimic::Trial;
+use repository::Repo;
 
 use crate::learner::Learner;
 
@@ -20,6 +21,7 @@ pub(crate) fn trials() -> Vec<Trial> {
     trials![
         a_learner_who_takes_every_step_arrives_at_graduation,
         a_learner_who_goes_on_to_the_next_lab_is_not_sent_back,
+        the_page_that_runs_a_design_is_next_until_the_drill_passes,
         finished_chapters_are_not_suggested_again,
         a_drill_counts_only_with_the_learners_core,
         the_steps_survive_cargo_clean_but_not_the_deletion_of_the_progress,
@@ -43,7 +45,9 @@ fn a_learner_who_takes_every_step_arrives_at_graduation() {
         }
         // No node runs lab 10's answers.
         if lab != 10 {
-            learner.expect_next(lab, &format!("cargo workbook drill {lab} "));
+            let drill = format!("cargo workbook drill {lab} ");
+            let screen = learner.expect_next(lab, if lab == 9 { "Run your design " } else { &drill });
+            assert!(screen.contains(&drill), "{screen}");
             learner.pass_drill(lab);
         }
         if lab <= 9 {
@@ -93,6 +97,24 @@ fn a_learner_who_goes_on_to_the_next_lab_is_not_sent_back() {
     learner.pass_drill(11);
     assert!(learner.expect_next(11, "Graduation").contains("Also      cargo workbook riddle 9 "));
     assert!(learner.workbook("").contains("Or    1.1 "));
+}
+
+fn the_page_that_runs_a_design_is_next_until_the_drill_passes() {
+    let page = "ch09-run-your-design";
+    let mut learner = Learner::new();
+    let source = Repo::find().unwrap().path(format!("book/src/{page}.md"));
+    assert!(fs::read_to_string(source).unwrap().starts_with("# Run your design\n"));
+
+    learner.solve_core(9);
+    assert!(!learner.expect_next(9, "9.11 ").contains(page));
+
+    learner.finish_design(9, "9.11");
+    let screen = learner.expect_next(9, "Run your design ");
+    assert!(screen.contains(page) && screen.contains("Or skip   cargo test -p lab-10 "), "{screen}");
+
+    // A learner may take the drill before the design task, and must still hear of the page.
+    learner.pass_drill(9);
+    assert!(learner.expect_next(9, "cargo workbook riddle 9 ").contains(page));
 }
 
 fn finished_chapters_are_not_suggested_again() {
