@@ -595,6 +595,7 @@ impl<W: World> Play<'_, W> {
 
     fn apply(&mut self, member: Id, effect: Effect<ReportOf<W>>) -> Result<(), End> {
         match effect {
+            // ANCHOR: effects
             Effect::Send { to, bytes, text } => self.send(member, to, bytes, text),
             Effect::Alarm { after } => {
                 self.ledger.alarm_set();
@@ -617,6 +618,7 @@ impl<W: World> Play<'_, W> {
                 self.hosts[member].disk = Some(bytes);
                 Ok(())
             }
+            // ANCHOR_END: effects
             Effect::Report(report) => {
                 if let Some(trace) = &mut self.trace {
                     self.ledger.reported(trace.events.len());
