@@ -24,6 +24,7 @@ mod report;
 mod sentinel_failover;
 mod sync_phases;
 mod throughput;
+mod tickets;
 
 use anyhow::ensure;
 use clap::{Parser, Subcommand};
@@ -57,6 +58,8 @@ enum Benchmark {
     SentinelFailover(sentinel_failover::Options),
     /// The time from the death of a master to the next write, in a cluster.
     ClusterFailover(cluster_failover::Options),
+    /// Tickets per second and the failover time of ticket-server, beside a shard of Redis Cluster.
+    Tickets(tickets::Options),
     /// The throughput of a proxy in front of three servers: ours, or Twemproxy.
     Proxy(proxies::Options),
     /// The time from a fresh clone to the first page, score, nodes and drill, for two commits.
@@ -65,7 +68,7 @@ enum Benchmark {
 
 fn main() -> anyhow::Result<()> {
     let options = Options::parse();
-    if !matches!(options.benchmark, Some(Benchmark::Waits(_))) {
+    if !matches!(options.benchmark, Some(Benchmark::Waits(_) | Benchmark::Tickets(_))) {
         build_servers()?;
     }
     let table = match &options.benchmark {
@@ -78,6 +81,7 @@ fn main() -> anyhow::Result<()> {
         Some(Benchmark::Replicas(options)) => replicas::run(options),
         Some(Benchmark::SentinelFailover(options)) => sentinel_failover::run(options),
         Some(Benchmark::ClusterFailover(options)) => cluster_failover::run(options),
+        Some(Benchmark::Tickets(options)) => tickets::run(options),
         Some(Benchmark::Proxy(options)) => proxies::run(options),
         Some(Benchmark::Waits(options)) => build_times::run(options),
     };

@@ -63,16 +63,16 @@ impl Traffic {
     }
 }
 
-/// Measures both sides in each round. They alternate in going first, because the first run of a round may
+/// Measures all sides in each round. They take turns in going first, because the first run of a round may
 /// find the machine still busy with the previous one.
-pub(crate) fn in_turn<S: Copy, T>(
+pub(crate) fn in_turn<S: Copy, T, const N: usize>(
     rounds: usize,
-    sides: [S; 2],
+    sides: [S; N],
     mut measure: impl FnMut(S) -> Result<T>,
-) -> Result<[Vec<T>; 2]> {
-    let mut found = [Vec::new(), Vec::new()];
+) -> Result<[Vec<T>; N]> {
+    let mut found = [const { Vec::new() }; N];
     for round in 0..rounds.max(1) {
-        for side in [round % 2, 1 - round % 2] {
+        for side in (0..N).map(|turn| (round + turn) % N) {
             found[side].push(measure(sides[side])?);
         }
     }

@@ -5,7 +5,7 @@
 //! - processes: [`Server`], [`Sentinel`], [`Cluster`], and replication trees ([`topology`]);
 //! - peers: [`Client`], a [`fake_master`] master, a [`fake_replica()`], a cluster node ([`FakePeer`]), and a
 //!   [`LinkProxy`];
-//! - workloads: [`data`], [`load`], [`writers`], random commands ([`grammar`]), and scripts
+//! - workloads: [`data`], [`load`], [`writers`], [`tickets`], random commands ([`grammar`]), and scripts
 //!   ([`mod@compare`]);
 //! - waiting for a condition ([`wait`]) or for a program to exit ([`timeout`]).
 //!
@@ -41,6 +41,7 @@ pub mod reply;
 mod sentinel;
 mod server;
 pub mod stale_packet;
+pub mod tickets;
 pub mod timeout;
 pub mod topology;
 pub mod wait;
@@ -52,7 +53,9 @@ pub use fake_peer::FakePeer;
 pub use fake_replica::{fake_replica, snapshot_of};
 pub use link_proxy::LinkProxy;
 pub use process::free_port;
-pub use programs::{ha_cli, newer_or_skip, redis_tool, redis_tool_or_skip, skipped};
+pub use programs::{
+    build_program, ha_cli, newer_or_skip, redis_tool, redis_tool_or_skip, skipped, use_programs_beside,
+};
 pub use proxy::{Proxy, ProxyKind};
 pub use sentinel::{Refusal, Sentinel, WATCHED, watching};
 pub use server::{Kind, Server};

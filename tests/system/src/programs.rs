@@ -5,6 +5,20 @@ use std::sync::OnceLock;
 
 use crate::Kind;
 
+/// The folder of `ha-server`, `ha-cli` and `ha-proxy`.
+static DIR: OnceLock<PathBuf> = OnceLock::new();
+
+/// Takes our programs from the folder of this one, and builds nothing. It is for a test of the package
+/// `server`, whose programs Cargo has built already.
+pub fn use_programs_beside(program: &Path) {
+    DIR.get_or_init(|| program.parent().expect("a program is in a folder").to_owned());
+}
+
+/// Builds a package that has one program of the same name, and returns the program's path.
+pub fn build_program(package: &str) -> PathBuf {
+    build(package).join(package).with_extension(std::env::consts::EXE_EXTENSION)
+}
+
 /// The path of `ha-cli`, which is rebuilt first if needed.
 pub fn ha_cli() -> PathBuf {
     ours("ha-cli")
@@ -12,20 +26,19 @@ pub fn ha_cli() -> PathBuf {
 
 /// The path of one of our programs, which is rebuilt first if needed.
 pub(crate) fn ours(name: &str) -> PathBuf {
-    static DIR: OnceLock<PathBuf> = OnceLock::new();
     let dir = DIR.get_or_init(|| match std::env::var_os("HA_BIN_DIR") {
         Some(dir) => dir.into(),
-        None => build(),
+        None => build("server"),
     });
     dir.join(format!("{name}{}", std::env::consts::EXE_SUFFIX))
 }
 
-/// Builds our programs with the current program's target directory and profile. Cargo reports their folder,
-/// which may include a platform (`--target`, `CARGO_BUILD_TARGET`).
-fn build() -> PathBuf {
+/// Builds a package's programs with the current program's target directory and profile. Cargo reports their
+/// folder, which may include a platform (`--target`, `CARGO_BUILD_TARGET`).
+fn build(package: &str) -> PathBuf {
     let me = std::env::current_exe().expect("a running program has a path");
     let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-    cargo.args(["build", "--quiet", "--package", "server", "--bins"]);
+    cargo.args(["build", "--quiet", "--package", package, "--bins"]);
     cargo.arg("--message-format=json-render-diagnostics");
     // Cargo does not pass `--target-dir` to child processes. This file marks the top of a target directory.
     if let Some(target_dir) = me.ancestors().find(|dir| dir.join(".rustc_info.json").is_file()) {
@@ -36,16 +49,16 @@ fn build() -> PathBuf {
     cargo.arg(if is_release { "--profile=release" } else { "--profile=test" });
     // Prefer the package folder at run time. The compile-time one is wrong if the target directory was copied
     // from another checkout.
-    let package = std::env::var_os("CARGO_MANIFEST_DIR").map(PathBuf::from);
-    cargo.current_dir(package.as_deref().unwrap_or(Path::new(env!("CARGO_MANIFEST_DIR"))));
+    let package_dir = std::env::var_os("CARGO_MANIFEST_DIR").map(PathBuf::from);
+    cargo.current_dir(package_dir.as_deref().unwrap_or(Path::new(env!("CARGO_MANIFEST_DIR"))));
     let output = cargo.stderr(Stdio::inherit()).output().expect("cargo runs");
-    assert!(output.status.success(), "`cargo build -p server` failed");
+    assert!(output.status.success(), "`cargo build -p {package}` failed");
     let messages = String::from_utf8_lossy(&output.stdout);
     let mut paths =
         messages.lines().filter_map(|line| line.split_once("\"executable\":\"")?.1.split_once('"'));
     // In JSON each backslash of a Windows path is written twice.
-    let server = paths.next_back().map(|(path, _)| PathBuf::from(path.replace("\\\\", "\\")));
-    let dir = server.as_deref().and_then(Path::parent).expect("cargo says where it puts the programs");
+    let program = paths.next_back().map(|(path, _)| PathBuf::from(path.replace("\\\\", "\\")));
+    let dir = program.as_deref().and_then(Path::parent).expect("cargo says where it puts the programs");
     dir.to_owned()
 }
 

@@ -1,0 +1,12 @@
+//! Ticket sales under faults, for `ticket-server` and for a shard of a cluster.
+//!
+//! A [`Buyer`] sends `INCR tickets` to a [`Group`] of processes. [`sell`] keeps three of them buying while a
+//! test injects one [`Fault`] after another, and records the tickets that they get.
+
+mod buyer;
+mod group;
+mod sales;
+
+pub use buyer::{Buyer, Sale};
+pub use group::{Group, Shard, TicketServers};
+pub use sales::{Fault, Sales, sell};
