@@ -1,0 +1,95 @@
+//! Designs of exercise 9.11 as real processes, under kills, partitions and restarts, while three clients buy.
+
+use std::path::Path;
+
+use core_types::Rng;
+use system::setting;
+use system::tickets::{Fault, Group, Sales, TicketServers, sell};
+
+fn start(design: &str) -> TicketServers {
+    TicketServers::start(Path::new(env!("CARGO_BIN_EXE_ticket-test-server")), &["--design", design])
+}
+
+/// Injects a fault, which also checks that sales resume, and then looks for duplicates.
+fn survives(sales: &mut Sales<'_>, fault: Fault) {
+    println!("{fault:?}");
+    sales.inject(fault);
+    let duplicates = sales.duplicates();
+    assert!(duplicates.is_empty(), "sold twice after {fault:?}: {duplicates:?}");
+}
+
+/// The faults of the page "Run your design".
+fn survives_each_fault(design: &str) {
+    sell(&mut start(design), |sales| {
+        survives(sales, Fault::Kill(sales.owner()));
+        survives(sales, Fault::CutOff(sales.owner()));
+        survives(sales, Fault::RestartAll);
+    });
+}
+
+/// The seed decides the order of the faults, but not their timing, so a failure may take several runs to recur.
+fn survives_50_faults(design: &str) {
+    let seed = setting("HA_SEED", 1);
+    let mut rng = Rng::new(seed);
+    let mut group = start(design);
+    let ports = group.ports();
+    let sold = sell(&mut group, |sales| {
+        for _ in 0..50 {
+            // Most faults hit the owner, because only its loss forces a failover.
+            let any_member = *rng.pick(&ports).unwrap();
+            let victim = if rng.chance(75) { sales.owner() } else { any_member };
+            let fault = match rng.below(5) {
+                0 | 1 => Fault::Kill(victim),
+                2 | 3 => Fault::CutOff(victim),
+                _ => Fault::RestartAll,
+            };
+            survives(sales, fault);
+        }
+    });
+    println!("{design}, HA_SEED={seed}: {} tickets sold", sold.len());
+}
+
+#[test]
+fn the_reference_sells_no_ticket_twice() {
+    survives_each_fault("reference");
+}
+
+#[test]
+fn a_design_with_elections_sells_no_ticket_twice() {
+    survives_each_fault("votes");
+}
+
+#[test]
+fn a_design_with_a_vote_per_ticket_sells_no_ticket_twice() {
+    survives_each_fault("vote-per-ticket");
+}
+
+#[test]
+fn the_starter_sells_a_ticket_twice_under_each_fault() {
+    sell(&mut start("starter"), |sales| {
+        // The restarted owner sells from zero until a heartbeat brings it the counter.
+        sales.inject_until_duplicate(Fault::Kill);
+        // Each side of the partition has an owner.
+        sales.inject_until_duplicate(Fault::CutOff);
+        // No member has saved the counter.
+        sales.inject_until_duplicate(|_| Fault::RestartAll);
+    });
+}
+
+#[test]
+#[ignore = "takes about a minute; `bash .ci/run nightly-drills` runs it"]
+fn long_the_reference_sells_no_ticket_twice() {
+    survives_50_faults("reference");
+}
+
+#[test]
+#[ignore = "takes about a minute; `bash .ci/run nightly-drills` runs it"]
+fn long_a_design_with_elections_sells_no_ticket_twice() {
+    survives_50_faults("votes");
+}
+
+#[test]
+#[ignore = "takes about a minute; `bash .ci/run nightly-drills` runs it"]
+fn long_a_design_with_a_vote_per_ticket_sells_no_ticket_twice() {
+    survives_50_faults("vote-per-ticket");
+}
