@@ -11,6 +11,9 @@ use crate::{ask, wait};
 
 const BUYERS: usize = 3;
 
+/// How many tickets each buyer must get after a fault. The first may have been sold before the fault.
+const RESUMED_SALES: usize = 2;
+
 /// An owner that is cut off may never reply, so a buyer gives up after this time and asks the next node.
 const REPLY_TIMEOUT: Duration = Duration::from_millis(500);
 
@@ -41,7 +44,7 @@ pub fn sell(group: &mut dyn Group, test: impl FnOnce(&mut Sales<'_>)) -> Vec<Sal
             Err(error) => Outcome::Unanswered(error.to_string()),
         }
     });
-    Writers::during(clients.collect(), |writers| test(&mut Sales { group, writers, ledger: &ledger }));
+    Writers::during(clients.collect(), |_| test(&mut Sales { group, ledger: &ledger }));
     ledger.all()
 }
 
@@ -63,7 +66,6 @@ impl Ledger {
 #[expect(missing_debug_implementations, reason = "a group need not be `Debug`")]
 pub struct Sales<'a> {
     group: &'a mut dyn Group,
-    writers: &'a Writers,
     ledger: &'a Ledger,
 }
 
@@ -105,7 +107,7 @@ impl Sales<'_> {
             }
         }
         self.group.wait_until_recovered();
-        self.writers.wait_for_more();
+        self.wait_for_sales(&format!("sales after {fault:?}"), |_| true);
     }
 
     /// Repeats the fault that `choose` makes of the owner's port, until it causes a duplicate. Once is usually
@@ -122,11 +124,17 @@ impl Sales<'_> {
     }
 
     fn wait_for_sales_without(&self, victim: u16) {
+        self.wait_for_sales(&format!("sales without the node on port {victim}"), |sale| {
+            sale.seller != victim
+        });
+    }
+
+    /// Waits until each buyer has [`RESUMED_SALES`] new sales that `is_wanted` accepts.
+    fn wait_for_sales(&self, what: &str, is_wanted: impl Fn(&Sale) -> bool) {
         let counts: Vec<usize> = (0..BUYERS).map(|buyer| self.ledger.of(buyer).len()).collect();
         for (buyer, count) in counts.into_iter().enumerate() {
-            // The buyer's next ticket does not count, because it may have been sold before the fault.
-            wait::until(&format!("a sale while the node on port {victim} is unavailable"), || {
-                self.ledger.of(buyer).iter().skip(count + 1).any(|sale| sale.seller != victim)
+            wait::until(what, || {
+                self.ledger.of(buyer).into_iter().skip(count).filter(&is_wanted).count() >= RESUMED_SALES
             });
         }
     }
