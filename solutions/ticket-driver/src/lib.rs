@@ -25,7 +25,7 @@ use anyhow::{Context, Result, bail, ensure};
 use bytes::{Buf, BytesMut};
 use clap::value_parser;
 use core_types::{ArgsBuf, Millis, Protocol, Reply};
-use crc::{CRC_64_REDIS, Crc};
+use crc::{CRC_64_XZ, Crc};
 use design::lossless_failover::{Answer, Client, Incr, LosslessFailover};
 use design::{Actor, Call, Effect, Id, Launch, Place};
 use serde::{Deserialize, Serialize};
@@ -45,7 +45,7 @@ const MAX_DATAGRAM: usize = 65_507;
 const REPLY_TIMEOUT: Duration = Duration::from_secs(3);
 /// Our commands are short, so a client has no reason to make us buffer much.
 const LIMITS: Limits = Limits { inline: 4096, multibulk: 64, bulk: 4096, ..Limits::DEFAULT };
-const CRC: Crc<u64> = Crc::<u64>::new(&CRC_64_REDIS);
+const NO_ANSWER: &str = "ERR the design did not answer in time; the outcome is unknown";
 const USAGE: &str = "ERR this server supports only INCR tickets, PING, PARTITION CUT <port> [<port> ...], \
                      PARTITION HEAL and PARTITION LIST";
 
@@ -89,8 +89,8 @@ enum Datagram {
 struct Server {
     options: Options,
     design: Box<dyn Actor<LosslessFailover>>,
-    /// The checksum of the design's source code.
-    fingerprint: u64,
+    /// The checksum of the design's source code. The file and every datagram begin with it.
+    fingerprint: [u8; 8],
     socket: UdpSocket,
     file: PathBuf,
     /// When this process started, on the monotonic clock and as Unix time.
@@ -103,8 +103,8 @@ struct Server {
 }
 
 async fn serve(options: Options, launch: Launch<LosslessFailover>, source: &str) -> Result<!> {
-    // Two processes with one file would overwrite each other's votes. Each save replaces the file, and
-    // would lose a lock on it, so we lock a second file. The system releases the lock even after `kill -9`.
+    // Two processes with one file would overwrite each other's saves. A save replaces the file, which would
+    // lose a lock on it, so we lock a second file. The system releases that lock even after `kill -9`.
     let file = PathBuf::from(format!("tickets-{}.dat", options.member));
     let lock_file = file.with_extension("lock");
     let lock = File::create(&lock_file).with_context(|| format!("cannot create {}", lock_file.display()))?;
@@ -124,7 +124,7 @@ async fn serve(options: Options, launch: Launch<LosslessFailover>, source: &str)
     let mut server = Server {
         options,
         design: launch(),
-        fingerprint: CRC.checksum(source.as_bytes()),
+        fingerprint: checksum(source.as_bytes()),
         socket,
         file,
         started: (Instant::now(), SystemTime::now().duration_since(SystemTime::UNIX_EPOCH)?),
@@ -152,7 +152,7 @@ impl Server {
         // ANCHOR: select
         loop {
             // If several events are ready, `select!` picks one at random, so busy clients cannot starve the
-            // alarm. It handles that event completely before the next one, as the simulator does.
+            // alarm. Each event is handled completely before the next one, as in the simulator.
             tokio::select! {
                 received = self.socket.recv_from(&mut buffer) => {
                     let (length, sender) = received.context("cannot receive a datagram")?;
@@ -200,14 +200,16 @@ impl Server {
         Ok(())
     }
 
+    /// Executes a client's command. Only `INCR tickets` reaches the design, which may answer it later.
     async fn execute(&mut self, command: &ArgsBuf, reply_to: oneshot::Sender<Vec<u8>>) -> Result<()> {
         let args = command.as_args();
         let is_partition = |subcommand| args.is(0, "partition") && args.is(1, subcommand);
         let reply = match args.len() {
             2 if args.is(0, "incr") && args.get(1) == Some(KEY) => {
-                // The ID is random, so that a late answer cannot match a request made after a restart. Its
-                // remainder tells `report` which member the client is connected to.
-                let client = (getrandom::u64()? >> 2) * MEMBERS as u64 + self.me() as u64;
+                // The ID is random, so that a late answer does not match a request made after a restart. Its
+                // remainder modulo 3 tells `report` which member the client is connected to.
+                let random = getrandom::u64()? % (u64::MAX / MEMBERS as u64);
+                let client = random * MEMBERS as u64 + self.me() as u64;
                 self.waiting.insert(client, reply_to);
                 return self.call(Call::Request(Incr(client))).await;
             }
@@ -233,6 +235,7 @@ impl Server {
         Ok(())
     }
 
+    /// Turns the design's answer into a reply.
     async fn report(&mut self, answer: Answer) -> Result<()> {
         let (client, reply) = match answer {
             Answer::Ticket(client, number) => {
@@ -262,7 +265,7 @@ impl Server {
     }
 
     async fn send(&self, to: Id, datagram: &Datagram) -> Result<()> {
-        let bytes = self.add_header(&postcard::to_vec(datagram)?);
+        let bytes = self.pack(&postcard::to_vec(datagram)?);
         let size = bytes.len();
         ensure!(size <= MAX_DATAGRAM, "a message needs {size} bytes, but a datagram holds {MAX_DATAGRAM}");
 
@@ -278,12 +281,14 @@ impl Server {
         // Any program can send to our port, but a design trusts its messages. So we drop a datagram unless
         // it comes from a member's address, and from the same version of the design.
         let Some(from) = (0..MEMBERS).find(|member| self.address(*member) == sender) else { return Ok(()) };
-        let Ok(payload) = self.check_header(bytes) else { return Ok(()) };
-        match postcard::from_bytes(payload) {
-            _ if self.cut_ports.contains(&sender.port()) => {}
-            Ok(Datagram::Message(message)) => self.call(Call::Message(from, &message)).await?,
-            Ok(Datagram::Reply(client, reply)) => self.reply(client, reply),
-            Err(_) => {}
+        let Ok(payload) = self.unpack(bytes) else { return Ok(()) };
+        let Ok(datagram) = postcard::from_bytes(payload) else { return Ok(()) };
+        if self.cut_ports.contains(&sender.port()) {
+            return Ok(());
+        }
+        match datagram {
+            Datagram::Message(message) => self.call(Call::Message(from, &message)).await?,
+            Datagram::Reply(client, reply) => self.reply(client, reply),
         }
         Ok(())
     }
@@ -294,7 +299,7 @@ impl Server {
         let sync = |file: File| if self.options.no_fsync { Ok(()) } else { file.sync_all() };
         let temporary_path = self.file.with_extension("tmp");
         let mut temporary = File::create(&temporary_path)?;
-        temporary.write_all(&self.add_header(state))?;
+        temporary.write_all(&self.pack(state))?;
         // Sync before the rename, or a power failure could leave the new name on an empty file.
         sync(temporary)?;
         fs::rename(&temporary_path, &self.file)?;
@@ -303,31 +308,34 @@ impl Server {
     }
 
     /// Reads the last save. A file that we cannot use is an error, because a member that started empty
-    /// would have forgotten its promises.
+    /// could sell a ticket again.
     fn load(&self) -> Result<Option<Vec<u8>>> {
         match fs::read(&self.file) {
-            Ok(bytes) => Ok(Some(self.check_header(&bytes)?.to_vec())),
+            Ok(bytes) => Ok(Some(self.unpack(&bytes)?.to_vec())),
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
             Err(error) => Err(error.into()),
         }
     }
 
-    /// Prepends the fingerprint and a checksum. The design's encoding has no field names or types, so without
-    /// them, bytes that are truncated or from another version could decode as wrong values.
-    fn add_header(&self, payload: &[u8]) -> Vec<u8> {
-        [&self.fingerprint.to_be_bytes(), &CRC.checksum(payload).to_be_bytes(), payload].concat()
+    /// Puts `payload` between the fingerprint and a checksum. The design's encoding has no field names or
+    /// types, so bytes that are damaged, or from another version, could otherwise decode as wrong values.
+    fn pack(&self, payload: &[u8]) -> Vec<u8> {
+        let mut bytes = [&self.fingerprint, payload].concat();
+        bytes.extend(checksum(&bytes));
+        bytes
     }
 
-    /// Checks the header, and returns what follows it.
-    fn check_header<'a>(&self, mut bytes: &'a [u8]) -> Result<&'a [u8]> {
-        let (fingerprint, checksum) = (bytes.try_get_u64().ok(), bytes.try_get_u64().ok());
-        ensure!(checksum == Some(CRC.checksum(bytes)), "it is truncated or corrupt");
-        ensure!(
-            fingerprint == Some(self.fingerprint),
-            "another design, or another version of task.rs, saved it. To start again from the first ticket, \
-             run all three members in an empty folder"
-        );
-        Ok(bytes)
+    /// Checks what `pack` has added, and returns the payload.
+    fn unpack<'a>(&self, bytes: &'a [u8]) -> Result<&'a [u8]> {
+        match bytes.split_last_chunk() {
+            Some((body, stored)) if *stored == checksum(body) => {
+                body.strip_prefix(&self.fingerprint).context(
+                    "another design, or another version of task.rs, saved it. To start again from the first \
+                 ticket, run all three members in an empty folder",
+                )
+            }
+            _ => bail!("it is truncated or corrupt"),
+        }
     }
 
     fn me(&self) -> Id {
@@ -368,9 +376,10 @@ async fn serve_client(mut stream: TcpStream, requests: mpsc::Sender<Request>) ->
             Ok(Some(length)) => length,
             Ok(None) if stream.read_buf(&mut input).await? == 0 => return Ok(()),
             Ok(None) => continue,
-            // We cannot tell where the next command begins, so we close the connection, as Redis does.
             Err(error) => {
-                return Ok(stream.write_all(&encode(|out| out.error(&format!("ERR {error}")))).await?);
+                // We cannot tell where the next command begins, so we close the connection, as Redis does.
+                stream.write_all(&encode(|out| out.error(&format!("ERR Protocol error: {error}")))).await?;
+                return Ok(());
             }
         };
         let command = decoder.args(&input).to_buf();
@@ -383,9 +392,7 @@ async fn serve_client(mut stream: TcpStream, requests: mpsc::Sender<Request>) ->
         requests.send((command, reply_to)).await?;
         let reply = match timeout(REPLY_TIMEOUT, reply).await {
             Ok(reply) => reply?,
-            Err(_) => {
-                encode(|out| out.error("ERR the design did not answer in time; the outcome is unknown"))
-            }
+            Err(_) => encode(|out| out.error(NO_ANSWER)),
         };
         stream.write_all(&reply).await?;
     }
@@ -398,6 +405,15 @@ fn encode(write: impl FnOnce(&mut Encoder<'_>)) -> Vec<u8> {
     bytes.into()
 }
 
+fn checksum(bytes: &[u8]) -> [u8; 8] {
+    // Redis's CRC-64 would accept a file of zeros, which a power failure can leave after `--no-fsync`.
+    static CRC: Crc<u64> = Crc::<u64>::new(&CRC_64_XZ);
+    CRC.checksum(bytes).to_be_bytes()
+}
+
 fn parse_port(word: &[u8]) -> Option<u16> {
     str::from_utf8(word).ok()?.parse().ok().filter(|port| *port != 0)
 }
+
+#[cfg(test)]
+mod tests;

@@ -1,6 +1,7 @@
 //! `ticket-test-server MEMBER --design NAME`: like `ticket-server`, but with the designs that the tests need.
 #![allow(missing_docs, unreachable_pub, dead_code, reason = "designs are written as a learner writes them")]
 
+mod probe;
 #[path = "../../../lab-9-election/exercises/9.11.rs"]
 mod starter;
 
@@ -18,6 +19,7 @@ use std::process::ExitCode;
 
 use clap::{Parser, ValueEnum};
 use design::launch;
+use probe::Probe;
 use ticket_driver::{Options, run};
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
@@ -28,6 +30,12 @@ enum Design {
     Votes,
     #[cfg(has_other_designs)]
     VotePerTicket,
+    Plain,
+    Late,
+    Forwards,
+    Grows,
+    Panics,
+    Misdirects,
 }
 
 #[derive(Parser)]
@@ -47,6 +55,12 @@ fn main() -> ExitCode {
         Design::Votes => launch::<votes::Process<{ votes::NONE }>>,
         #[cfg(has_other_designs)]
         Design::VotePerTicket => launch::<vote_per_ticket::Process>,
+        Design::Plain => launch::<Probe<{ probe::PLAIN }>>,
+        Design::Late => launch::<Probe<{ probe::LATE }>>,
+        Design::Forwards => launch::<Probe<{ probe::FORWARDS }>>,
+        Design::Grows => launch::<Probe<{ probe::GROWS }>>,
+        Design::Panics => launch::<Probe<{ probe::PANICS }>>,
+        Design::Misdirects => launch::<Probe<{ probe::MISDIRECTS }>>,
     };
     // The name stands in for the source code, so each design has a fingerprint of its own.
     run(options, launch, &format!("{design:?}"))
