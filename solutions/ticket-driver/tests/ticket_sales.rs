@@ -4,7 +4,7 @@ use std::path::Path;
 
 use core_types::Rng;
 use system::setting;
-use system::tickets::{Fault, Group, Sales, TicketServers, sell};
+use system::tickets::{Fault, Group, Sales, TicketServers, duplicates, sell};
 
 fn start(design: &str) -> TicketServers {
     TicketServers::start(Path::new(env!("CARGO_BIN_EXE_ticket-test-server")), &["--design", design])
@@ -14,22 +14,23 @@ fn start(design: &str) -> TicketServers {
 fn survives(sales: &mut Sales<'_>, fault: Fault) {
     println!("{fault:?}");
     sales.inject(fault);
-    let duplicates = sales.duplicates();
-    assert!(duplicates.is_empty(), "sold twice after {fault:?}: {duplicates:?}");
+    assert_eq!(sales.duplicates(), [], "sold twice after {fault:?}");
 }
 
 /// The faults of the page "Run your design".
 fn survives_each_fault(design: &str) {
-    sell(&mut start(design), |sales| {
+    let sold = sell(&mut start(design), |sales| {
         survives(sales, Fault::Kill(sales.owner()));
         survives(sales, Fault::CutOff(sales.owner()));
         survives(sales, Fault::RestartAll);
     });
+    assert_eq!(duplicates(&sold), []);
 }
 
 /// The seed decides the order of the faults, but not their timing, so a failure may take several runs to recur.
 fn survives_50_faults(design: &str) {
     let seed = setting("HA_SEED", 1);
+    println!("{design}, HA_SEED={seed}");
     let mut rng = Rng::new(seed);
     let mut group = start(design);
     let ports = group.ports();
@@ -46,7 +47,8 @@ fn survives_50_faults(design: &str) {
             survives(sales, fault);
         }
     });
-    println!("{design}, HA_SEED={seed}: {} tickets sold", sold.len());
+    assert_eq!(duplicates(&sold), []);
+    println!("{} tickets sold", sold.len());
 }
 
 #[test]

@@ -9,4 +9,4 @@ mod sales;
 
 pub use buyer::{Buyer, Sale};
 pub use group::{Group, Shard, TicketServers};
-pub use sales::{Fault, Sales, sell};
+pub use sales::{Fault, Sales, duplicates, sell};

@@ -13,7 +13,7 @@ use supervisor::client::Connection;
 const MAX_REDIRECTIONS: usize = 3;
 
 /// A ticket that a client has received.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Sale {
     /// The ticket's number.
     pub ticket: i64,

@@ -48,6 +48,12 @@ pub fn sell(group: &mut dyn Group, test: impl FnOnce(&mut Sales<'_>)) -> Vec<Sal
     ledger.all()
 }
 
+/// The sales that repeat the ticket of an earlier one in the list.
+pub fn duplicates(sales: &[Sale]) -> Vec<Sale> {
+    let mut sold = BTreeSet::new();
+    sales.iter().copied().filter(|sale| !sold.insert(sale.ticket)).collect()
+}
+
 /// The sales of each buyer, in order.
 #[derive(Default)]
 struct Ledger([Mutex<Vec<Sale>>; BUYERS]);
@@ -75,10 +81,9 @@ impl Sales<'_> {
         self.ledger.of(0).last().expect("the test begins after the first sales").seller
     }
 
-    /// The sales so far whose ticket had already been sold.
+    /// The [`duplicates`] among the sales so far.
     pub fn duplicates(&self) -> Vec<Sale> {
-        let mut sold = BTreeSet::new();
-        self.ledger.all().into_iter().filter(|sale| !sold.insert(sale.ticket)).collect()
+        duplicates(&self.ledger.all())
     }
 
     /// Injects a fault, and then repairs it.
