@@ -27,7 +27,8 @@ fn survives_each_fault(design: &str) {
     assert_eq!(duplicates(&sold), []);
 }
 
-/// The seed decides the order of the faults, but not their timing, so a failure may take several runs to recur.
+/// The seed decides the order of the faults, but not their timing, so a failure may take several runs to
+/// recur.
 fn survives_50_faults(design: &str) {
     let seed = setting("HA_SEED", 1);
     println!("{design}, HA_SEED={seed}");

@@ -1,5 +1,5 @@
-//! The cost of a replicated ticket counter: the reference design of exercise 9.11 in `ticket-server`, with and
-//! without `fsync`, beside a shard of Redis Cluster with `appendfsync always` and `WAIT 1`.
+//! The cost of a replicated ticket counter: the reference design of exercise 9.11 in `ticket-server`, with
+//! and without `fsync`, beside a shard of Redis Cluster with `appendfsync always` and `WAIT 1`.
 //!
 //! Each keeps three copies of the counter, and a ticket counts once two nodes have it. Each round starts new
 //! processes, and measures the time per ticket with one client, the throughput with three, and then the time

@@ -115,8 +115,8 @@ impl Sales<'_> {
         self.wait_for_sales(&format!("sales after {fault:?}"), |_| true);
     }
 
-    /// Repeats the fault that `choose` makes of the owner's port, until it causes a duplicate. Once is usually
-    /// enough, but on a busy machine the buyers can miss the moment in which the counter is wrong.
+    /// Repeats the fault that `choose` makes of the owner's port, until it causes a duplicate. Once is
+    /// usually enough, but on a busy machine the buyers can miss the moment in which the counter is wrong.
     ///
     /// # Panics
     /// If there is no new duplicate within [`wait::TIMEOUT`].
