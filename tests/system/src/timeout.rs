@@ -24,7 +24,10 @@ pub fn output(command: &mut Command) -> Output {
 
 /// Runs a program without input. Returns both outputs as one text, and whether it succeeded.
 pub fn run(program: &Path, args: &[&str]) -> (String, bool) {
-    printed(&output(Command::new(program).args(args).stdin(Stdio::null())))
+    let mut command = Command::new(program);
+    // A reader may have exported a password, which a client would send to our servers.
+    command.env_remove("REDISCLI_AUTH").env_remove("VALKEYCLI_AUTH");
+    printed(&output(command.args(args).stdin(Stdio::null())))
 }
 
 /// Returns both outputs as one text, and whether the program succeeded.

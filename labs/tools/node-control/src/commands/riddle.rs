@@ -221,6 +221,8 @@ mod tests {
 
     #[test]
     fn the_introduction_names_no_promise_and_is_the_same_for_each_answer() {
+        // Other tests turn the colours off for the whole process, which could happen between two calls here.
+        colored::control::set_override(false);
         let repo = Repo::find().unwrap();
         for chapter in 1..=9 {
             let candidates = candidates(&repo, chapter).unwrap();
