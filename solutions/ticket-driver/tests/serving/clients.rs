@@ -34,6 +34,8 @@ fn command_line_clients_follow_redirections() {
         for member in 0..3 {
             let mut command = Command::new(client);
             command.args(["-c", "-p", &group.port(member).to_string(), "INCR", "tickets"]);
+            // A reader may have exported a password, which the client would send first.
+            command.env_remove("REDISCLI_AUTH");
             let is_ticket = |output: &[u8]| String::from_utf8_lossy(output).trim().parse::<u64>().is_ok();
             assert!(wait_until(TIMEOUT, || is_ticket(&command.output().unwrap().stdout)), "{command:?}");
         }
