@@ -19,7 +19,7 @@ use regex::Regex;
 /// `reply`, which `eval` then runs.
 const PROGRAMS: &str = "mark reply rm cargo workbook mdbook ha-server ha-cli ha-proxy redis-server redis-cli valkey-server git sh bash \
                         valkey-cli chromium grep cut head sort xargs kill echo printf rustup apt brew python3 npx tclsh diff \
-                        cat cd dirname cp mv df du mkdir tr awk redis-check-rdb old/redis-server npm target/python/bin/pip";
+                        cat cd dirname cp mv df du mkdir tr awk tee uniq wc redis-check-rdb old/redis-server npm target/python/bin/pip";
 
 /// The programs that a shell has built in, or wraps in a function.
 const BUILT_IN: [&str; 5] = ["cd", "kill", "echo", "printf", "grep"];

@@ -78,6 +78,8 @@ fn the_switch_stays_at_the_paragraph(reader: &mut Reader) {
         let target = reader.value("{ const link = document.querySelector('a.language'); link.dispatchEvent(new Event('pointerdown')); link.href }");
         reader.browser.open(target.as_str().expect("an address"), 1440).expect("the page opens");
         assert_eq!(reader.value("location.href"), format!("{}{to}{FAILOVER}#who-leads", reader.url));
+        // The page restores the position in the frame after `pageshow`.
+        reader.value("new Promise(done => requestAnimationFrame(() => setTimeout(done, 0, null)))");
         reader.holds(&format!("Math.abs({top} - 105) < 10"));
     }
 }
