@@ -25,11 +25,12 @@ fn command_line_clients_follow_redirections() {
     // `cargo test` at the root builds `ha-cli` into the same folder.
     let ha_cli = Path::new(env!("CARGO_BIN_EXE_ticket-test-server")).with_file_name("ha-cli");
 
-    for client in [ha_cli.as_path(), Path::new("redis-cli")] {
-        if Command::new(client).arg("--version").output().is_err() {
-            println!("skipped: {} is missing", client.display());
-            continue;
-        }
+    let ha_cli = Some(ha_cli).filter(|path| path.is_file());
+    if ha_cli.is_none() {
+        system::skipped("ha-cli");
+    }
+
+    for client in [ha_cli, system::redis_tool_or_skip("redis-cli")].iter().flatten() {
         // Only one of the three members owns the slot.
         for member in 0..3 {
             let mut command = Command::new(client);
