@@ -1,9 +1,10 @@
-//! A bug of Redis 8.8.0 that a test can hit by chance, in any failover of a mixed cluster.
+//! A bug of Redis before 8.12 that a test can hit by chance, in a failover of a mixed cluster.
 //!
 //! Nodes share two links, so a promoted replica's last `PONG` as a replica can arrive after its announcement.
 //! Redis logs that it ignores this packet, but takes the sender's master from it. The old and the new master
-//! are then each other's replica. The next packet from a node of that shard that sends no shard ID, as ours
-//! and Redis 7.0 do, makes `clusterNodeGetMaster` follow this cycle forever.
+//! are then each other's replica. The next packet from a replica of that shard that sends no shard ID makes
+//! `clusterNodeGetMaster` follow this cycle forever. Redis 7.0 never sends one, and our replica only if its
+//! master does.
 
 use std::cell::Cell;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};

@@ -19,7 +19,8 @@
 //! | PUBLISH, PUBLISHSHARD | a client publishes | the message |
 //! | AUTH_REQUEST, AUTH_ACK, MFSTART | see `election` | |
 //!
-//! Two heartbeat extensions are read: the sender's host name, and its forgotten nodes (since Redis 7.2).
+//! Three heartbeat extensions are read: the sender's host name and, since Redis 7.2, its forgotten nodes and
+//! its shard ID.
 //!
 //! # States of a member
 //!
@@ -105,6 +106,7 @@
 //! - Heartbeats announce support for extensions, as in Redis 7.2; otherwise newer nodes would send none. A
 //!   member that a newer node has forgotten is forgotten here too, which Redis 7.0 does not do. Our own
 //!   `CLUSTER FORGET` affects only this node, as in Redis 7.0.
+//! - A node has no shard ID of its own. A replica repeats its master's, but only to nodes that announce one.
 //! - Heartbeats are not queued while a link is connecting, because its first ping carries the same data. All
 //!   other packets are queued, and precede that ping.
 //! - A master that comes back with a new ID is replaced, and its replicas keep their data. In Redis 7.0 it is

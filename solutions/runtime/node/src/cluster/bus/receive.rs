@@ -290,19 +290,22 @@ impl Context<'_> {
     }
 
     fn receive_extensions(&mut self, sender: NodeId, beat: &Beat<'_>) {
-        // A heartbeat without the extension clears the host name.
+        // A heartbeat without these extensions clears their values.
         let mut hostname = "";
+        let mut shard_id = None;
         for extension in beat.extensions.iter() {
             match extension {
                 Extension::Hostname(name) => hostname = name,
                 Extension::ForgottenNode(id, left) => {
                     self.receive_forgotten(sender, id, Millis::from_secs(left));
                 }
+                Extension::ShardId(id) => shard_id = Some(id),
                 // Ignored, as in Redis 7.0.
-                Extension::HumanName(_) | Extension::ShardId(_) | Extension::Other(_) => {}
+                Extension::HumanName(_) | Extension::Other(_) => {}
             }
         }
         let Some(member) = self.cluster.member_mut(&sender) else { return };
+        member.announced_shard_id = shard_id;
         if member.hostname != hostname && is_hostname(hostname) {
             member.hostname = hostname.to_string();
             self.cluster.must_save();

@@ -33,6 +33,7 @@ pub(crate) struct FakePacket {
     name: Option<String>,
     /// A forgotten node, and the remaining seconds of its ban.
     forgotten: Option<(NodeId, u64)>,
+    shard_id: Option<NodeId>,
     offset: Offset,
     /// The message flags: `PAUSED` and `FORCE_ACK`.
     flags: u8,
@@ -60,6 +61,7 @@ fn packet(kind: Kind, sender: NodeId) -> FakePacket {
         gossiped: None,
         name: None,
         forgotten: None,
+        shard_id: None,
         offset: Offset(0),
         flags: 0,
         body: None,
@@ -152,6 +154,11 @@ impl FakePacket {
         self
     }
 
+    pub(crate) fn in_shard(mut self, shard_id: NodeId) -> FakePacket {
+        self.shard_id = Some(shard_id);
+        self
+    }
+
     pub(crate) fn forgetting(mut self, id: NodeId, seconds: u64) -> FakePacket {
         self.forgotten = Some((id, seconds));
         self
@@ -207,7 +214,8 @@ impl FakePacket {
                 });
                 let name = self.name.as_deref().map(Extension::Hostname);
                 let forgotten = self.forgotten.map(|(id, left)| Extension::ForgottenNode(id, left));
-                let more: Vec<Extension<'_>> = name.into_iter().chain(forgotten).collect();
+                let shard_id = self.shard_id.map(Extension::ShardId);
+                let more: Vec<Extension<'_>> = [name, forgotten, shard_id].into_iter().flatten().collect();
                 encode::beat(&mut out, self.kind, &header, gossiped, &more);
             }
         }
