@@ -40,7 +40,6 @@ mod proxy;
 pub mod reply;
 mod sentinel;
 mod server;
-pub mod stale_packet;
 pub mod tickets;
 pub mod timeout;
 pub mod topology;

@@ -8,7 +8,7 @@ use supervisor::Ports;
 use tempfile::TempDir;
 
 use crate::client::serves;
-use crate::{stale_packet, wait};
+use crate::wait;
 
 /// A free local port that no other running test has been given.
 pub fn free_port() -> u16 {
@@ -66,7 +66,6 @@ impl Drop for Process {
         if std::thread::panicking() {
             let state = self.program.status().map_or("running".into(), |status| status.to_string());
             eprintln!("--- log of the program on port {} ({state}) ---\n{}", self.port, self.log());
-            stale_packet::diagnose(self);
         }
     }
 }

@@ -124,10 +124,7 @@ pub fn each_quiet_pair(scenario: impl Fn(Server, Server) + Sync) {
 /// # Panics
 /// If a scenario panics. The failing kind is printed.
 pub fn each_newer(scenario: impl Fn(Kind) + Sync) {
-    together(newer_or_skip(), |&newer| match newer {
-        Kind::NewRedis => crate::stale_packet::repeat_after_hang(|| scenario(newer)),
-        _ => scenario(newer),
-    });
+    together(newer_or_skip(), |&newer| scenario(newer));
 }
 
 /// Runs a scenario for all cases concurrently.

@@ -26,9 +26,10 @@
 //!   `,shard-id=…` from its `nodes.conf`, and it starts. It also lists too many shards, and a replica may
 //!   copy all data after a failover. All three happen beside Redis 7.0, too, and three of our tests fail with
 //!   that version. Prefer Valkey 9.
-//! - **Redis 7.4 to 8.10 in a mixed cluster** can, rarely, hang in an endless loop right after an `ha-server`
-//!   master has been replaced. Its log then has "Ignore stale message" near the end. It happens beside Redis
-//!   7.0, too, but not to Redis 8.12 or Valkey 9.1.
+//! - **A cluster that also has Redis 7.0.** Its replicas send no shard ID, so after a failover they can,
+//!   rarely, make Redis 7.2.4 to 8.10 hang. Our replicas always send one. Below a master of Redis 7.0 they
+//!   send its node ID. Redis 7.2.0 to 7.2.7 and 7.4.0 to 7.4.2 save that, and can then refuse to restart, as
+//!   above.
 //! - **Newer types.** `ha-server` stops at a value of a [type that it does not have](#what-is-absent), and
 //!   names the key. These include hashes and sets whose elements expire, the arrays of Redis 8.8, keys that
 //!   `BLESS` protects, and the path hashes of Valkey 9.2. The message says "written by a newer server".
@@ -61,7 +62,7 @@ mod files;
 mod open_migrations;
 mod propagation;
 mod replication;
+mod shard_ids;
 mod slots;
-mod stale_packet;
 mod tools;
 mod unsupported_types;

@@ -27,6 +27,7 @@ pub(crate) const ROUTINE: &[&str] = &[
     "Manual failover requested by replica", "Received replication offset for paused master",
     "All master replication stream processed", "Currently unable to failover: Waiting the delay",
     "Replica rank updated to", "configEpoch updated after importing slot", "Shard id … diverges from existing",
+    "Received unknown extension type 3",
 
     // Sentinel.
     "+monitor ", "+set ", "-odown ", "+selected-slave ", "+failover-state-select-slave ",

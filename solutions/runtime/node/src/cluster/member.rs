@@ -31,8 +31,8 @@ pub(crate) struct Member {
     pub(super) role_epoch: (Epoch, Millis),
     /// The shard, first set by `Cluster::add`. A replica is in its master's shard, also after a promotion.
     pub(super) shard: ShardId,
-    /// The shard ID in the member's last heartbeat. Redis sends one since 7.2.
-    pub(super) announced_shard_id: Option<NodeId>,
+    /// The shard ID on the bus: our own, or the last one that another member has announced as a master.
+    pub(super) shard_id: Option<NodeId>,
     /// When the member last announced that it is our replica, with an offset that is not ahead of ours.
     pub(super) followed_us_at: Option<Millis>,
     /// The member was named in `CLUSTER MEET`, and may not have completed its handshake with us yet.
@@ -95,7 +95,7 @@ impl Member {
             config_epoch: Epoch(0),
             role_epoch: (Epoch(0), now),
             shard: ShardId(0),
-            announced_shard_id: None,
+            shard_id: None,
             followed_us_at: None,
             is_invited: false,
             inbound_lost_at: None,

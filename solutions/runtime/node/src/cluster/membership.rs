@@ -98,6 +98,10 @@ pub(crate) fn reset(context: &mut Context<'_>, args: Args<'_>) -> Result<(), Err
         context.reset_identity();
     }
 
+    // The node starts a new shard. Its old node ID may be the ID of the shard that it has left.
+    let shard_id = if hard { context.cluster.me() } else { NodeId::random(context.rng) };
+    context.cluster.myself_mut().shard_id = Some(shard_id);
+
     context.cluster.todo.update_health = true;
     context.cluster.must_sync();
     context.ask(Output::DropChannels(Slot::all().collect()));
@@ -222,6 +226,7 @@ impl Context<'_> {
             cluster.master_check.master_until = cluster.master_check.master_until.max(followed_us_at);
         }
 
+        cluster.inherit_shard_id(id);
         let myself = cluster.myself_mut();
         myself.flags.clear(Flag::Master);
         myself.flags.clear(Flag::MigrateTo);

@@ -7,8 +7,9 @@
 //! ```
 //!
 //! Our own line also has the migrating and importing slots, `[77->-<id>]` and `[77-<-<id>]`. The last line is
-//! `vars currentEpoch 6 lastVoteEpoch 6`, padded with spaces to whole disk blocks; see
-//! `host::cluster::nodes_conf`.
+//! `vars currentEpoch 6 lastVoteEpoch 6 shardId <id>`, padded with spaces to whole disk blocks; see
+//! `host::cluster::nodes_conf`. Redis skips `shardId`. Since 7.2 it writes `,shard-id=<id>` after the name
+//! instead, which we read too, but which Redis 7.0 would take for a part of the name.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
@@ -62,6 +63,9 @@ impl Cluster {
         }
         let _ =
             write!(text, "vars currentEpoch {} lastVoteEpoch {}", self.current_epoch, self.last_vote_epoch);
+        if let Some(shard_id) = self.myself().shard_id {
+            let _ = write!(text, " shardId {shard_id}");
+        }
         let length = (text.len() + 1).next_multiple_of(BLOCK);
         text.extend(std::iter::repeat_n(' ', length - 1 - text.len()));
         text.push('\n');
@@ -124,14 +128,20 @@ impl Cluster {
             return Ok(None);
         }
 
-        let mut epochs = (Epoch(0), Epoch(0));
-        let lines = read_lines(text, now, &mut epochs, skipped)?;
-        let Some(me) = lines.iter().find(|line| line.flags.has(Flag::Myself)).map(|line| line.id) else {
+        let mut variables = Variables::default();
+        let lines = read_lines(text, now, &mut variables, skipped)?;
+        let Some(own_line) = lines.iter().find(|line| line.flags.has(Flag::Myself)) else {
             return Err(Corrupt("no line is about ourselves"));
         };
 
-        let mut cluster = Cluster::alone(me, now);
-        (cluster.current_epoch, cluster.last_vote_epoch) = epochs;
+        let mut cluster = Cluster::alone(own_line.id, now);
+        cluster.current_epoch = variables.current_epoch;
+        cluster.last_vote_epoch = variables.last_vote_epoch;
+
+        // Without a saved shard ID, a master starts a shard, and a replica waits for its master's heartbeat.
+        let new_shard_id = own_line.master.is_none().then_some(own_line.id);
+        cluster.myself_mut().shard_id = variables.shard_id.or(own_line.shard_id).or(new_shard_id);
+
         for line in lines {
             cluster.take_line(line, now)?;
         }
@@ -234,6 +244,7 @@ struct Line {
     port: u16,
     bus_port: u16,
     hostname: String,
+    shard_id: Option<NodeId>,
     flags: Flags,
     master: Option<NodeId>,
     ping_sent: Millis,
@@ -244,11 +255,19 @@ struct Line {
     moving: Vec<(Slot, bool, NodeId)>,
 }
 
-/// Returns the members' lines, and reads the `vars` line into `epochs`.
+/// The values of the `vars` line.
+#[derive(Default)]
+struct Variables {
+    current_epoch: Epoch,
+    last_vote_epoch: Epoch,
+    shard_id: Option<NodeId>,
+}
+
+/// Returns the members' lines, and reads the `vars` line into `variables`.
 fn read_lines(
     text: &[u8],
     now: Millis,
-    epochs: &mut (Epoch, Epoch),
+    variables: &mut Variables,
     skipped: &mut Vec<String>,
 ) -> Result<Vec<Line>, Corrupt> {
     let mut lines = Vec::new();
@@ -257,8 +276,8 @@ fn read_lines(
         let fields: Result<Vec<&str>, _> = fields.as_args().iter().map(std::str::from_utf8).collect();
         let fields = fields.map_err(|_| Corrupt("a word is no text"))?;
         match fields.as_slice() {
-            [name, variables @ ..] if name.eq_ignore_ascii_case("vars") => {
-                read_variables(variables, epochs, skipped)?;
+            [name, pairs @ ..] if name.eq_ignore_ascii_case("vars") => {
+                read_variables(pairs, variables, skipped)?;
             }
             fields if fields.len() < 8 => return Err(Corrupt("a line has fewer than eight words")),
             fields => lines.push(fields.iter().map(|field| field.to_string()).collect::<Vec<_>>()),
@@ -269,7 +288,7 @@ fn read_lines(
 
 fn read_variables(
     fields: &[&str],
-    (current, vote): &mut (Epoch, Epoch),
+    variables: &mut Variables,
     skipped: &mut Vec<String>,
 ) -> Result<(), Corrupt> {
     if !fields.len().is_multiple_of(2) {
@@ -277,8 +296,9 @@ fn read_variables(
     }
     for pair in fields.chunks(2) {
         match pair[0].to_ascii_lowercase().as_str() {
-            "currentepoch" => *current = Epoch(leading(pair[1])),
-            "lastvoteepoch" => *vote = Epoch(leading(pair[1])),
+            "currentepoch" => variables.current_epoch = Epoch(leading(pair[1])),
+            "lastvoteepoch" => variables.last_vote_epoch = Epoch(leading(pair[1])),
+            "shardid" => variables.shard_id = Some(read_id(pair[1])?),
             _ => skipped.push(pair[0].to_string()),
         }
     }
@@ -290,6 +310,7 @@ fn read_member(fields: &[String], now: Millis) -> Result<Line, Corrupt> {
     let (ip, ports) = address.rsplit_once(':').ok_or(Corrupt("an address without a port"))?;
     let (port, bus_port) = ports.split_once('@').map_or((ports, None), |(port, bus)| (port, Some(bus)));
     let port = leading(port) as u16;
+    let shard_id = hostname.split(',').find_map(|field| field.strip_prefix("shard-id="));
 
     let mut line = Line {
         id: read_id(&fields[0])?,
@@ -297,6 +318,7 @@ fn read_member(fields: &[String], now: Millis) -> Result<Line, Corrupt> {
         port,
         bus_port: bus_port.map_or(port.wrapping_add(10_000), |bus| leading(bus) as u16),
         hostname: hostname.split(',').next().unwrap_or_default().to_string(),
+        shard_id: shard_id.and_then(|id| read_id(id).ok()),
         flags: read_flags(&fields[2])?,
         master: if fields[3].starts_with('-') { None } else { Some(read_id(&fields[3])?) },
         // After a restart, the saved times only show whether a ping was pending and a pong had arrived.

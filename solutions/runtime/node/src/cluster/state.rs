@@ -109,6 +109,7 @@ impl Cluster {
         let mut myself = Member::new(me, now);
         myself.flags.set(Flag::Myself);
         myself.flags.set(Flag::Master);
+        myself.shard_id = Some(me);
         Cluster {
             me,
             members: BTreeMap::from([(me, myself)]),

@@ -15,6 +15,8 @@ pub(crate) struct BusLink {
     created: Millis,
     /// The greatest configuration epoch received on this link.
     pub(super) config_epoch: Epoch,
+    /// The last heartbeat on this link came from a server that is older than shard IDs.
+    pub(super) peer_is_redis_7_0: bool,
     /// The IP addresses of the two ends of the socket.
     pub(super) our_ip: String,
     pub(super) peer_ip: String,
@@ -32,7 +34,15 @@ impl Context<'_> {
         let (our_ip, peer_ip) = (our_ip.to_string(), peer_ip.to_string());
         bus.links.insert(
             id,
-            BusLink { member, inbound, created: self.now, config_epoch: Epoch(0), our_ip, peer_ip },
+            BusLink {
+                member,
+                inbound,
+                created: self.now,
+                config_epoch: Epoch(0),
+                peer_is_redis_7_0: false,
+                our_ip,
+                peer_ip,
+            },
         );
         id
     }

@@ -106,7 +106,9 @@
 //! - Heartbeats announce support for extensions, as in Redis 7.2; otherwise newer nodes would send none. A
 //!   member that a newer node has forgotten is forgotten here too, which Redis 7.0 does not do. Our own
 //!   `CLUSTER FORGET` affects only this node, as in Redis 7.0.
-//! - A node has no shard ID of its own. A replica repeats its master's, but only to nodes that announce one.
+//! - Heartbeats carry a shard ID, as in Redis 7.2, which adds 48 bytes. Redis 7.0 gets it only in the first
+//!   heartbeat of a link, and logs "Received unknown extension type 3". The ID is saved in the last line of
+//!   `nodes.conf`, and no command shows it.
 //! - Heartbeats are not queued while a link is connecting, because its first ping carries the same data. All
 //!   other packets are queued, and precede that ping.
 //! - A master that comes back with a new ID is replaced, and its replicas keep their data. In Redis 7.0 it is
@@ -129,6 +131,7 @@ mod links;
 mod receive;
 mod roles;
 mod send;
+mod shard_id;
 
 use std::collections::BTreeMap;
 

@@ -95,6 +95,7 @@ impl Context<'_> {
         sender: Option<NodeId>,
         is_current: bool,
     ) {
+        self.note_peer_version(link, header, beat);
         let welcome = self.greet(link, kind, header, beat);
 
         // Another node may have taken over the address that we connected to. Its pong must not count as a
@@ -126,6 +127,8 @@ impl Context<'_> {
 
         // Packets on different links can overtake each other, and an old one could undo a failover.
         if is_current {
+            // The ID comes first, because the sender's claim can make us its replica.
+            self.receive_shard_id(sender, header, beat);
             self.receive_role(sender, header);
             self.receive_slots(sender, header);
         } else {
@@ -290,22 +293,21 @@ impl Context<'_> {
     }
 
     fn receive_extensions(&mut self, sender: NodeId, beat: &Beat<'_>) {
-        // A heartbeat without these extensions clears their values.
+        // A heartbeat without the extension clears the host name.
         let mut hostname = "";
-        let mut shard_id = None;
         for extension in beat.extensions.iter() {
             match extension {
                 Extension::Hostname(name) => hostname = name,
                 Extension::ForgottenNode(id, left) => {
                     self.receive_forgotten(sender, id, Millis::from_secs(left));
                 }
-                Extension::ShardId(id) => shard_id = Some(id),
+                // `receive_shard_id` has read it.
+                Extension::ShardId(_) => {}
                 // Ignored, as in Redis 7.0.
                 Extension::HumanName(_) | Extension::Other(_) => {}
             }
         }
         let Some(member) = self.cluster.member_mut(&sender) else { return };
-        member.announced_shard_id = shard_id;
         if member.hostname != hostname && is_hostname(hostname) {
             member.hostname = hostname.to_string();
             self.cluster.must_save();

@@ -37,7 +37,7 @@ impl Context<'_> {
             member.ping_sent = self.now;
         }
         let hostname = self.config.cluster_announce_hostname.as_deref().map(Extension::Hostname);
-        let shard_id = self.shard_id_for(link).map(Extension::ShardId);
+        let shard_id = self.cluster.shard_id_for(link).map(Extension::ShardId);
         let extensions: Vec<Extension<'_>> = hostname.into_iter().chain(shard_id).collect();
         self.send_packet(link, kind, |cluster, header, out| {
             let entries = chosen.iter().filter_map(|id| cluster.member(id)).map(gossip_of);
@@ -45,17 +45,6 @@ impl Context<'_> {
             let header = Header { message_flags: header.message_flags | message_flag::EXTENSIONS, ..*header };
             encode::beat(out, kind, &header, entries, &extensions);
         });
-    }
-
-    /// Our master's shard ID, if we are a replica and the node on `link` announces a shard ID itself.
-    ///
-    /// If a replica sends none, Redis follows its chain of masters to find one. Before Redis 8.12, a stale
-    /// packet can turn that chain into a cycle for a moment, and Redis then hangs forever. Other nodes get no
-    /// shard ID, because Redis 7.0 logs a warning for each extension that it does not know.
-    fn shard_id_for(&self, link: LinkId) -> Option<NodeId> {
-        let shard_id = self.cluster.my_master()?.announced_shard_id?;
-        let receiver = self.cluster.member_of_link(link)?;
-        receiver.announced_shard_id.is_some().then_some(shard_id)
     }
 
     /// Broadcasts our slots and our epoch in a `PONG`.

@@ -34,6 +34,7 @@ pub(crate) struct FakePacket {
     /// A forgotten node, and the remaining seconds of its ban.
     forgotten: Option<(NodeId, u64)>,
     shard_id: Option<NodeId>,
+    is_valkey: bool,
     offset: Offset,
     /// The message flags: `PAUSED` and `FORCE_ACK`.
     flags: u8,
@@ -62,6 +63,7 @@ fn packet(kind: Kind, sender: NodeId) -> FakePacket {
         name: None,
         forgotten: None,
         shard_id: None,
+        is_valkey: false,
         offset: Offset(0),
         flags: 0,
         body: None,
@@ -154,6 +156,17 @@ impl FakePacket {
         self
     }
 
+    /// As a newer server sends it before it has heard from the receiver: with the flag, but no extension.
+    pub(crate) fn supporting_extensions(mut self) -> FakePacket {
+        self.flags |= message_flag::EXTENSIONS;
+        self
+    }
+
+    pub(crate) fn sent_by_valkey(mut self) -> FakePacket {
+        self.is_valkey = true;
+        self.supporting_extensions()
+    }
+
     pub(crate) fn in_shard(mut self, shard_id: NodeId) -> FakePacket {
         self.shard_id = Some(shard_id);
         self
@@ -174,7 +187,8 @@ impl FakePacket {
     }
 
     pub(crate) fn bytes(&self) -> BytesMut {
-        let flags = if self.master.is_some() { node_flag::REPLICA } else { node_flag::MASTER };
+        let role = if self.master.is_some() { node_flag::REPLICA } else { node_flag::MASTER };
+        let flags = if self.is_valkey { role | node_flag::LIGHT_HEADER } else { role };
         let header = Header {
             sender: self.sender,
             current_epoch: self.current.unwrap_or(self.epoch),

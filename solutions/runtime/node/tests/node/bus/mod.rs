@@ -9,8 +9,9 @@ mod helpers;
 mod hostile;
 mod loading;
 mod nodes_conf;
+mod shard_id;
 
-use bus::{Body, Extension, Kind, message_flag, node_flag};
+use bus::{Body, Kind, message_flag, node_flag};
 use core_types::{Epoch, NodeId};
 
 use fake_packets::{bits, id};
@@ -240,32 +241,6 @@ fn a_host_name_is_learned_and_cleared_by_heartbeats() {
     assert!(node.nodes()[&peer].contains(",one.example.org "), "that would spoil our file");
     node.recv(link, &fake_packets::pong(peer));
     assert!(node.nodes()[&peer].starts_with("10.0.0.7:7000@17001 "));
-}
-
-#[test]
-fn a_replica_repeats_its_masters_shard_id_only_to_nodes_that_announce_one() {
-    let mut node = Process::member();
-    let (newer, older) = (node.add_peer(1, "10.0.0.7"), node.add_peer(2, "10.0.0.9"));
-    let shard = id(50);
-    let (from_newer, from_older) = (fake_packets::ping(newer).in_shard(shard), fake_packets::ping(older));
-    let pong_has_shard_id = |node: &mut Process, sender, ping| {
-        let link = node.link(sender);
-        node.recv(link, ping);
-        let sent = node.sent(link);
-        let Some(Body::Beat(pong)) = sent.packets().last().map(|packet| packet.body) else {
-            panic!("no pong")
-        };
-        pong.extensions.iter().eq([Extension::ShardId(shard)])
-    };
-    node.recv_from(newer, &from_newer);
-    assert!(!pong_has_shard_id(&mut node, newer, &from_newer), "a master has no shard ID");
-
-    node.ok(&format!("CLUSTER REPLICATE {newer}"));
-    assert!(pong_has_shard_id(&mut node, newer, &from_newer));
-    assert!(!pong_has_shard_id(&mut node, older, &from_older), "Redis 7.0 would log a warning");
-
-    node.ok(&format!("CLUSTER REPLICATE {older}"));
-    assert!(!pong_has_shard_id(&mut node, newer, &from_newer), "the node has left that shard");
 }
 
 /// Since Redis 7.2, the node that gets `CLUSTER FORGET` relays it for as long as the ban lasts.
