@@ -1,4 +1,4 @@
-//! The only module that reads the clock or sleeps.
+//! The only module that reads the clock or, apart from `durable_rename`, sleeps.
 
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 

@@ -24,13 +24,13 @@ use std::path::Path;
 use std::rc::Rc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, mpsc};
-use std::time::Duration;
 
 use node::{FileEffect, FileEvent, FileId};
 
 use crate::cluster_lock::ClusterLock;
 use crate::driver::Driver;
-use crate::{clock, new_file, reason};
+use crate::durable_rename::{rename, sync_folder_of};
+use crate::{new_file, reason};
 
 /// Bytes of a file that are read and loaded at a time.
 const CHUNK_SIZE: usize = 64 * 1024;
@@ -353,13 +353,7 @@ impl Worker {
             Some(lock) => lock.across_rename(&open.file, to, || rename(&open.name, to))?,
             None => rename(&open.name, to)?,
         }
-        // A rename is durable only after its directory has been synced.
-        #[cfg(unix)]
-        {
-            let folder = Path::new(to).parent().filter(|folder| !folder.as_os_str().is_empty());
-            sync_folder(&File::open(folder.unwrap_or(Path::new(".")))?)?;
-        }
-        Ok(())
+        sync_folder_of(to)
     }
 
     fn read(&self, file: FileId, name: &str) -> Event {
@@ -388,42 +382,4 @@ fn overwrite(name: &str, bytes: &[u8]) -> io::Result<Event> {
     let mut file = File::options().write(true).create(true).truncate(false).open(name)?;
     file.write_all(bytes)?;
     Ok(FileEvent::Written(bytes.len()))
-}
-
-/// Succeeds also where a folder cannot be synced, as `fsyncFileDir` does in Redis's `util.c`.
-#[cfg(unix)]
-fn sync_folder(folder: &File) -> io::Result<()> {
-    match folder.sync_all() {
-        Err(error) if matches!(error.raw_os_error(), Some(libc::EINVAL | libc::EBADF)) => Ok(()),
-        result => result,
-    }
-}
-
-/// Renames a file, retrying for up to a second. Windows refuses a rename while another program, such as a
-/// virus scanner, briefly has one of the files open.
-fn rename(from: &str, to: &str) -> io::Result<()> {
-    const ERROR_ACCESS_DENIED: i32 = 5;
-    const ERROR_SHARING_VIOLATION: i32 = 32;
-    let in_use = |error: &io::Error| {
-        cfg!(windows) && matches!(error.raw_os_error(), Some(ERROR_ACCESS_DENIED | ERROR_SHARING_VIOLATION))
-    };
-    for _ in 0..50 {
-        match fs::rename(from, to) {
-            Err(error) if in_use(&error) => clock::pause(Duration::from_millis(20)),
-            outcome => return outcome,
-        }
-    }
-    fs::rename(from, to)
-}
-
-#[cfg(all(test, target_os = "linux"))]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_folder_that_cannot_be_synced_does_not_fail_a_save() {
-        let folder = File::open("/proc").unwrap();
-        assert_eq!(folder.sync_all().unwrap_err().raw_os_error(), Some(libc::EINVAL));
-        sync_folder(&folder).unwrap();
-    }
 }

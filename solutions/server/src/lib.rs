@@ -46,6 +46,7 @@ mod connection;
 mod daemon;
 mod disk;
 mod driver;
+mod durable_rename;
 mod files;
 mod limits;
 mod listeners;

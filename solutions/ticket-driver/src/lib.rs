@@ -12,10 +12,20 @@
 //!
 //! One loop owns the design, so there are no locks. Each client has a task that decodes its commands, and
 //! passes them to the loop through a channel.
+//!
+//! The design's encoding has no field names or types, so a member could misread what another version of the
+//! design has written. The file and each datagram therefore identify the *shape* of their type. Members can
+//! be edited and restarted one by one, as long as the shapes stay the same.
+
+#[path = "../../server/src/durable_rename.rs"]
+mod durable_rename;
+mod envelope;
+mod shape;
+mod state_file;
 
 use std::collections::BTreeMap;
 use std::fs::{self, File, TryLockError};
-use std::io::{ErrorKind, Write};
+use std::io::{self, ErrorKind, Write};
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -25,9 +35,8 @@ use anyhow::{Context, Result, bail, ensure};
 use bytes::{Buf, BytesMut};
 use clap::value_parser;
 use core_types::{ArgsBuf, Millis, Protocol, Reply};
-use crc::{CRC_64_XZ, Crc};
 use design::lossless_failover::{Answer, Client, Incr, LosslessFailover};
-use design::{Actor, Call, Effect, Id, Launch, Place};
+use design::{Actor, Call, Effect, Id, Member, Place};
 use serde::{Deserialize, Serialize};
 use socket2::SockRef;
 use solution_0::{CommandDecoder, Encoder, Limits};
@@ -36,6 +45,9 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream, UdpSocket};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, sleep, sleep_until, timeout};
+
+use crate::envelope::Header;
+use crate::state_file::StateFile;
 
 const MEMBERS: usize = 3;
 const KEY: &[u8] = b"tickets";
@@ -66,10 +78,10 @@ pub struct Options {
     pidfile: Option<PathBuf>,
 }
 
-/// Serves until an error occurs. `source` is the design's source code, which identifies its version.
+/// Runs one member of the design `M`, until an error occurs.
 #[tokio::main(flavor = "current_thread")]
-pub async fn run(options: Options, launch: Launch<LosslessFailover>, source: &str) -> ExitCode {
-    let Err(error) = serve(options, launch, source).await;
+pub async fn run<M: Member<Task = LosslessFailover>>(options: Options) -> ExitCode {
+    let Err(error) = serve::<M>(options).await;
     eprintln!("error: {error:#}");
     ExitCode::FAILURE
 }
@@ -89,10 +101,12 @@ enum Datagram {
 struct Server {
     options: Options,
     design: Box<dyn Actor<LosslessFailover>>,
-    /// The checksum of the design's source code. The file and every datagram begin with it.
-    fingerprint: [u8; 8],
+    /// The checksum of the shape of the design's type `Message`. Every datagram begins with it.
+    fingerprint: Header,
+    /// The fingerprint of each member's latest datagram. It is our own until one has arrived.
+    peer_fingerprints: [Header; MEMBERS],
     socket: UdpSocket,
-    file: PathBuf,
+    file: StateFile,
     /// When this process started, on the monotonic clock and as Unix time.
     started: (Instant, Duration),
     alarm: Option<Instant>,
@@ -102,7 +116,7 @@ struct Server {
     cut_ports: Vec<u16>,
 }
 
-async fn serve(options: Options, launch: Launch<LosslessFailover>, source: &str) -> Result<!> {
+async fn serve<M: Member<Task = LosslessFailover>>(options: Options) -> Result<!> {
     // Two processes with one file would overwrite each other's saves. A save replaces the file, which would
     // lose a lock on it, so we lock a second file. The system releases that lock even after `kill -9`.
     let file = PathBuf::from(format!("tickets-{}.dat", options.member));
@@ -121,18 +135,20 @@ async fn serve(options: Options, launch: Launch<LosslessFailover>, source: &str)
     // macOS refuses a datagram that is larger than the send buffer, which by default has 9 kB.
     SockRef::from(&socket).set_send_buffer_size(4 * MAX_DATAGRAM)?;
 
+    let fingerprint = envelope::checksum(shape::of::<M::Message>().as_bytes());
     let mut server = Server {
+        file: StateFile::new::<M::Disk>(file, !options.no_fsync),
         options,
-        design: launch(),
-        fingerprint: checksum(source.as_bytes()),
+        design: design::launch::<M>(),
+        fingerprint,
+        peer_fingerprints: [fingerprint; MEMBERS],
         socket,
-        file,
         started: (Instant::now(), SystemTime::now().duration_since(SystemTime::UNIX_EPOCH)?),
         alarm: None,
         waiting: BTreeMap::new(),
         cut_ports: Vec::new(),
     };
-    let saved = server.load().with_context(|| format!("cannot load {}", server.file.display()))?;
+    let saved = server.file.load().with_context(|| format!("cannot load {}", server.file.path.display()))?;
     server.call(Call::Start(saved.as_deref())).await?;
 
     if let Some(pidfile) = &server.options.pidfile {
@@ -154,7 +170,7 @@ impl Server {
             // If several events are ready, `select!` picks one at random, so busy clients cannot starve the
             // alarm. Each event is handled completely before the next one, as in the simulator.
             tokio::select! {
-                received = self.socket.recv_from(&mut buffer) => {
+                received = next_datagram(&self.socket, &mut buffer) => {
                     let (length, sender) = received.context("cannot receive a datagram")?;
                     self.receive(&buffer[..length], sender).await?;
                 }
@@ -191,7 +207,8 @@ impl Server {
                 }
                 Effect::Save { bytes, .. } => {
                     // A failed save ends the process, because the next effect may claim that it succeeded.
-                    self.save(&bytes).with_context(|| format!("cannot save {}", self.file.display()))?;
+                    let path = self.file.path.display();
+                    self.file.save(&bytes).with_context(|| format!("cannot save {path}"))?;
                 }
                 Effect::Report(answer) => self.report(answer).await?,
             }
@@ -265,7 +282,7 @@ impl Server {
     }
 
     async fn send(&self, to: Id, datagram: &Datagram) -> Result<()> {
-        let bytes = self.pack(&postcard::to_vec(datagram)?);
+        let bytes = envelope::pack(self.fingerprint, &postcard::to_vec(datagram)?);
         let size = bytes.len();
         ensure!(size <= MAX_DATAGRAM, "a message needs {size} bytes, but a datagram holds {MAX_DATAGRAM}");
 
@@ -279,63 +296,32 @@ impl Server {
 
     async fn receive(&mut self, bytes: &[u8], sender: SocketAddr) -> Result<()> {
         // Any program can send to our port, but a design trusts its messages. So we drop a datagram unless
-        // it comes from a member's address, and from the same version of the design.
+        // it comes from a member's address, and is intact.
         let Some(from) = (0..MEMBERS).find(|member| self.address(*member) == sender) else { return Ok(()) };
-        let Ok(payload) = self.unpack(bytes) else { return Ok(()) };
-        let Ok(datagram) = postcard::from_bytes(payload) else { return Ok(()) };
+        let Some((fingerprint, payload)) = envelope::unpack(bytes) else { return Ok(()) };
         if self.cut_ports.contains(&sender.port()) {
             return Ok(());
         }
+
+        // A member with another type of message keeps sending, so we warn only when its fingerprint changes.
+        let previous = std::mem::replace(&mut self.peer_fingerprints[from], fingerprint);
+        if fingerprint != self.fingerprint {
+            if fingerprint != previous {
+                warn(&format!(
+                    "member {} drops the datagrams of member {from} ({sender}), because their builds \
+                     differ in the type `Message` or in its encoding. Restart all three from one build",
+                    self.me()
+                ));
+            }
+            return Ok(());
+        }
+
+        let Ok(datagram) = postcard::from_bytes(payload) else { return Ok(()) };
         match datagram {
             Datagram::Message(message) => self.call(Call::Message(from, &message)).await?,
             Datagram::Reply(client, reply) => self.reply(client, reply),
         }
         Ok(())
-    }
-
-    /// Replaces the file, so that a crash at any moment leaves either the old contents or the new ones.
-    /// This blocks the thread, which is acceptable here because the design must wait for it in any case.
-    fn save(&self, state: &[u8]) -> std::io::Result<()> {
-        let sync = |file: File| if self.options.no_fsync { Ok(()) } else { file.sync_all() };
-        let temporary_path = self.file.with_extension("tmp");
-        let mut temporary = File::create(&temporary_path)?;
-        temporary.write_all(&self.pack(state))?;
-        // Sync before the rename, or a power failure could leave the new name on an empty file.
-        sync(temporary)?;
-        fs::rename(&temporary_path, &self.file)?;
-        // A rename changes the folder, so it is durable only once the folder is synced.
-        sync(File::open(".")?)
-    }
-
-    /// Reads the last save. A file that we cannot use is an error, because a member that started empty
-    /// could sell a ticket again.
-    fn load(&self) -> Result<Option<Vec<u8>>> {
-        match fs::read(&self.file) {
-            Ok(bytes) => Ok(Some(self.unpack(&bytes)?.to_vec())),
-            Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
-            Err(error) => Err(error.into()),
-        }
-    }
-
-    /// Puts `payload` between the fingerprint and a checksum. The design's encoding has no field names or
-    /// types, so bytes that are damaged, or from another version, could otherwise decode as wrong values.
-    fn pack(&self, payload: &[u8]) -> Vec<u8> {
-        let mut bytes = [&self.fingerprint, payload].concat();
-        bytes.extend(checksum(&bytes));
-        bytes
-    }
-
-    /// Checks what `pack` has added, and returns the payload.
-    fn unpack<'a>(&self, bytes: &'a [u8]) -> Result<&'a [u8]> {
-        match bytes.split_last_chunk() {
-            Some((body, stored)) if *stored == checksum(body) => {
-                body.strip_prefix(&self.fingerprint).context(
-                    "another design, or another version of task.rs, saved it. To start again from the first \
-                 ticket, run all three members in an empty folder",
-                )
-            }
-            _ => bail!("it is truncated or corrupt"),
-        }
     }
 
     fn me(&self) -> Id {
@@ -344,6 +330,19 @@ impl Server {
 
     fn address(&self, member: Id) -> SocketAddr {
         SocketAddr::from((Ipv4Addr::LOCALHOST, self.options.port + member as u16))
+    }
+}
+
+/// Waits for a datagram. If one that we have sent finds its port closed, Windows fails the next receive with
+/// `ConnectionReset`. Unix reports `ConnectionRefused`, but only on a connected socket. Either way a member
+/// is down, which every design must tolerate.
+async fn next_datagram(socket: &UdpSocket, buffer: &mut [u8]) -> io::Result<(usize, SocketAddr)> {
+    loop {
+        match socket.recv_from(buffer).await {
+            Err(error)
+                if matches!(error.kind(), ErrorKind::ConnectionReset | ErrorKind::ConnectionRefused) => {}
+            result => return result,
+        }
     }
 }
 
@@ -405,10 +404,9 @@ fn encode(write: impl FnOnce(&mut Encoder<'_>)) -> Vec<u8> {
     bytes.into()
 }
 
-fn checksum(bytes: &[u8]) -> [u8; 8] {
-    // Redis's CRC-64 would accept a file of zeros, which a power failure can leave after `--no-fsync`.
-    static CRC: Crc<u64> = Crc::<u64>::new(&CRC_64_XZ);
-    CRC.checksum(bytes).to_be_bytes()
+/// Unlike `eprintln!`, this does not panic if the member has outlived its terminal.
+fn warn(text: &str) {
+    _ = io::stderr().write_all(format!("warning: {text}\n").as_bytes());
 }
 
 fn parse_port(word: &[u8]) -> Option<u16> {

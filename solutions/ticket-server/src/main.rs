@@ -9,12 +9,7 @@ mod starter;
 use std::process::ExitCode;
 
 use clap::Parser;
-use design::launch;
 use ticket_driver::{Options, run};
-
-const YOUR_SOURCE: &str = include_str!("../../../labs/lab-9-election/src/task.rs");
-const REFERENCE_SOURCE: &str = include_str!("../../lab-9-election/src/task.rs");
-const STARTER_SOURCE: &str = include_str!("../../lab-9-election/exercises/9.11.rs");
 
 /// Runs one of the three members of your design of exercise 9.11. Buy a ticket with `INCR tickets`.
 #[derive(Parser)]
@@ -32,10 +27,10 @@ struct Arguments {
 fn main() -> ExitCode {
     let Arguments { reference, starter, options } = Arguments::parse();
     if reference {
-        run(options, launch::<solution_9::task::Process>, REFERENCE_SOURCE)
+        run::<solution_9::task::Process>(options)
     } else if starter {
-        run(options, launch::<starter::Process>, STARTER_SOURCE)
+        run::<starter::Process>(options)
     } else {
-        run(options, launch::<lab_9::task::Process>, YOUR_SOURCE)
+        run::<lab_9::task::Process>(options)
     }
 }

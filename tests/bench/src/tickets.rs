@@ -83,9 +83,9 @@ pub(crate) fn run(options: &Options) -> Result<String> {
 
     let found = in_turn(options.rounds, Setup::ALL, |setup| {
         let mut group: Box<dyn Group> = match setup {
-            Setup::Reference => Box::new(TicketServers::start(&program, &["--reference"])),
+            Setup::Reference => Box::new(TicketServers::start(&program, "--reference")),
             Setup::ReferenceWithoutFsync => {
-                Box::new(TicketServers::start(&program, &["--reference", "--no-fsync"]))
+                Box::new(TicketServers::start(&program, "--reference --no-fsync"))
             }
             Setup::Redis => Box::new(Shard::start(Kind::Redis, &redis_cli, 2, &redis_flags)),
         };

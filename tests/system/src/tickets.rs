@@ -6,7 +6,9 @@
 mod buyer;
 mod group;
 mod sales;
+mod servers;
 
 pub use buyer::{Buyer, Sale};
-pub use group::{Group, Shard, TicketServers};
+pub use group::{Group, Shard};
 pub use sales::{Fault, Sales, duplicates, sell};
+pub use servers::{Launcher, Member, TicketServers};

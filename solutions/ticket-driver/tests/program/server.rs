@@ -1,6 +1,7 @@
-//! `ticket-test-server MEMBER --design NAME`: like `ticket-server`, but with the designs that the tests need.
+//! `ticket-test-server MEMBER DESIGN`: like `ticket-server`, but with the designs that the tests need.
 #![allow(missing_docs, unreachable_pub, dead_code, reason = "designs are written as a learner writes them")]
 
+mod edits;
 mod probe;
 #[path = "../../../lab-9-election/exercises/9.11.rs"]
 mod starter;
@@ -18,7 +19,6 @@ mod votes;
 use std::process::ExitCode;
 
 use clap::{Parser, ValueEnum};
-use design::launch;
 use probe::Probe;
 use ticket_driver::{Options, run};
 
@@ -36,32 +36,33 @@ enum Design {
     Grows,
     Panics,
     Misdirects,
+    OtherDisk,
+    OtherMessage,
 }
 
 #[derive(Parser)]
 struct Arguments {
-    #[arg(long)]
-    design: Design,
     #[command(flatten)]
     options: Options,
+    design: Design,
 }
 
 fn main() -> ExitCode {
     let Arguments { design, options } = Arguments::parse();
-    let launch = match design {
-        Design::Reference => launch::<solution_9::task::Process>,
-        Design::Starter => launch::<starter::Process>,
+    match design {
+        Design::Reference => run::<solution_9::task::Process>(options),
+        Design::Starter => run::<starter::Process>(options),
         #[cfg(has_other_designs)]
-        Design::Votes => launch::<votes::Process<{ votes::NONE }>>,
+        Design::Votes => run::<votes::Process<{ votes::NONE }>>(options),
         #[cfg(has_other_designs)]
-        Design::VotePerTicket => launch::<vote_per_ticket::Process>,
-        Design::Plain => launch::<Probe<{ probe::PLAIN }>>,
-        Design::Late => launch::<Probe<{ probe::LATE }>>,
-        Design::Forwards => launch::<Probe<{ probe::FORWARDS }>>,
-        Design::Grows => launch::<Probe<{ probe::GROWS }>>,
-        Design::Panics => launch::<Probe<{ probe::PANICS }>>,
-        Design::Misdirects => launch::<Probe<{ probe::MISDIRECTS }>>,
-    };
-    // The name stands in for the source code, so each design has a fingerprint of its own.
-    run(options, launch, &format!("{design:?}"))
+        Design::VotePerTicket => run::<vote_per_ticket::Process>(options),
+        Design::Plain => run::<Probe<{ probe::PLAIN }>>(options),
+        Design::Late => run::<Probe<{ probe::LATE }>>(options),
+        Design::Forwards => run::<Probe<{ probe::FORWARDS }>>(options),
+        Design::Grows => run::<Probe<{ probe::GROWS }>>(options),
+        Design::Panics => run::<Probe<{ probe::PANICS }>>(options),
+        Design::Misdirects => run::<Probe<{ probe::MISDIRECTS }>>(options),
+        Design::OtherDisk => run::<edits::OtherDisk>(options),
+        Design::OtherMessage => run::<edits::OtherMessage>(options),
+    }
 }

@@ -6,12 +6,13 @@ use std::path::Path;
 use std::process::Command;
 
 use supervisor::wait::wait_until;
+use system::wait::TIMEOUT;
 
-use crate::group::{Group, TIMEOUT};
+use crate::launcher;
 
 #[test]
 fn a_redirection_names_the_slot_and_the_owner() {
-    let group = Group::new();
+    let group = launcher();
     let members = [0, 1, 2].map(|member| group.start(member, "starter"));
     // 6252 is what Redis answers to `CLUSTER KEYSLOT tickets`.
     let expected = format!("(error) MOVED 6252 127.0.0.1:{}", group.port(0));
@@ -20,7 +21,7 @@ fn a_redirection_names_the_slot_and_the_owner() {
 
 #[test]
 fn command_line_clients_follow_redirections() {
-    let group = Group::new();
+    let group = launcher();
     let _members = [0, 1, 2].map(|member| group.start(member, "reference"));
     // `cargo test` at the root builds `ha-cli` into the same folder.
     let ha_cli = Path::new(env!("CARGO_BIN_EXE_ticket-test-server")).with_file_name("ha-cli");
@@ -45,7 +46,7 @@ fn command_line_clients_follow_redirections() {
 
 #[test]
 fn any_other_command_is_told_what_is_supported() {
-    let group = Group::new();
+    let group = launcher();
     let member = group.start(0, "plain");
     let mut client = member.connect();
     let commands = ["GET tickets", "INCR", "INCR Tickets", "INCR tickets 2", "HELLO 3", "COMMAND DOCS"];
@@ -63,7 +64,7 @@ fn any_other_command_is_told_what_is_supported() {
 fn pipelined_commands_are_answered_in_order_in_any_pieces() {
     let pipeline = b"*2\r\n$4\r\nINCR\r\n$7\r\ntickets\r\n\r\nPING\r\n*0\r\nINCR tickets\r\n";
     for piece_length in [pipeline.len(), 1] {
-        let group = Group::new();
+        let group = launcher();
         let member = group.start(0, "plain");
         let mut socket = member.connect().socket;
         for piece in pipeline.chunks(piece_length) {
@@ -81,7 +82,7 @@ fn pipelined_commands_are_answered_in_order_in_any_pieces() {
 
 #[test]
 fn malformed_or_oversized_input_closes_only_its_connection() {
-    let group = Group::new();
+    let group = launcher();
     let member = group.start(0, "plain");
     let mut bystander = member.connect();
     let endless_line = "x".repeat(5000);
@@ -105,7 +106,7 @@ fn malformed_or_oversized_input_closes_only_its_connection() {
 
 #[test]
 fn an_unanswered_request_times_out_and_its_late_answer_is_dropped() {
-    let group = Group::new();
+    let group = launcher();
     let member = group.start(0, "late");
     let mut client = member.connect();
     let reply = client.ask("INCR tickets").unwrap().to_string();
@@ -119,10 +120,10 @@ fn an_unanswered_request_times_out_and_its_late_answer_is_dropped() {
 #[test]
 #[cfg(target_os = "linux")]
 fn clients_that_disconnect_leave_no_socket_open() {
-    let group = Group::new();
+    let group = launcher();
     // Without a majority, the reference answers no request.
     let member = group.start(0, "reference");
-    let open_files = || std::fs::read_dir(format!("/proc/{}/fd", member.process.child.id())).unwrap().count();
+    let open_files = || std::fs::read_dir(format!("/proc/{}/fd", member.pid())).unwrap().count();
     let before = open_files();
 
     for input in ["", "*2\r\n$4\r\nIN", "INCR tickets\r\n"].repeat(5) {
@@ -135,7 +136,7 @@ fn clients_that_disconnect_leave_no_socket_open() {
 
 #[test]
 fn an_answer_from_another_member_reaches_the_client() {
-    let group = Group::new();
+    let group = launcher();
     let members = [0, 1, 2].map(|member| group.start(member, "forwards"));
     assert_eq!(members.each_ref().map(|member| member.ask("INCR tickets")), ["1", "2", "3"]);
 }
@@ -144,7 +145,7 @@ fn an_answer_from_another_member_reaches_the_client() {
 #[test]
 #[cfg(target_os = "linux")]
 fn a_member_listens_only_on_loopback() {
-    let group = Group::new();
+    let group = launcher();
     let _member = group.start(0, "plain");
     let other_address = ("127.0.0.2", group.port(0));
     std::net::TcpListener::bind(other_address).unwrap();

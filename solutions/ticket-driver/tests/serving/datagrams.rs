@@ -5,10 +5,13 @@
 
 use std::net::{Ipv4Addr, UdpSocket};
 
-use crate::group::{Group, TIMEOUT};
+use system::tickets::Launcher;
+use system::wait::TIMEOUT;
+
+use crate::launcher;
 
 /// A socket on `port` that exchanges datagrams with member 0.
-fn peer(group: &Group, port: u16) -> UdpSocket {
+fn peer(group: &Launcher, port: u16) -> UdpSocket {
     let socket = UdpSocket::bind((Ipv4Addr::LOCALHOST, port)).unwrap();
     socket.connect((Ipv4Addr::LOCALHOST, group.port(0))).unwrap();
     socket.set_read_timeout(Some(TIMEOUT)).unwrap();
@@ -23,17 +26,10 @@ fn receive(socket: &UdpSocket) -> Vec<u8> {
 
 #[test]
 fn stray_datagrams_are_dropped() {
-    let group = Group::new();
+    let group = launcher();
     let member_1 = peer(&group, group.port(1));
 
-    // This design's messages have the same type, so only the fingerprint tells them apart.
-    let other_design = group.start(0, "panics");
-    other_design.ask("INCR tickets");
-    let of_other_design = receive(&member_1);
-    drop(other_design);
-    std::fs::remove_file(group.path("tickets-0.dat")).unwrap();
-
-    let member = group.start(0, "plain");
+    let mut member = group.start(0, "plain");
     let [first, second] = [(); 2].map(|()| {
         member.ask("INCR tickets");
         receive(&member_1)
@@ -43,16 +39,18 @@ fn stray_datagrams_are_dropped() {
     corrupt[first.len() - 10] = 7;
 
     peer(&group, 0).send(&first).unwrap();
-    for stray in [&b""[..], b"hello", &[0; 16], &first[..first.len() - 1], &corrupt, &of_other_design] {
+    for stray in [&b""[..], b"hello", &[0; 16], &first[..first.len() - 1], &corrupt] {
         member_1.send(stray).unwrap();
     }
     member_1.send(&second).unwrap();
     assert_eq!(member.next_line(), "ticket 2 from member 1");
+    // Damage is no evidence that the sender has another type of message.
+    assert_eq!(member.kill(), [""; 0]);
 }
 
 #[test]
 fn a_cut_drops_datagrams_in_both_directions_until_it_heals() {
-    let group = Group::new();
+    let group = launcher();
     let member = group.start(0, "plain");
     let [member_1, member_2] = [1, 2].map(|member| peer(&group, group.port(member)));
 
@@ -77,7 +75,7 @@ fn a_cut_drops_datagrams_in_both_directions_until_it_heals() {
 
 #[test]
 fn a_large_message_arrives_but_an_oversized_one_ends_the_sender() {
-    let group = Group::new();
+    let group = launcher();
     let [sender, receiver] = [0, 1].map(|member| group.start(member, "grows"));
     assert_eq!(sender.ask("INCR tickets"), "1");
     assert_eq!(receiver.next_line(), "ticket 1 from member 0");

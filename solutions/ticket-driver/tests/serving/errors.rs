@@ -3,13 +3,15 @@
 use std::fs;
 use std::net::{Ipv4Addr, TcpListener, UdpSocket};
 
-use crate::group::{Group, Member};
+use system::tickets::{Launcher, Member};
+
+use crate::launcher;
 
 const FILE: &str = "tickets-0.dat";
 
 /// A group whose member 0 has sold one ticket, and was killed. Also returns the contents of its file.
-fn after_one_sale() -> (Group, Vec<u8>) {
-    let group = Group::new();
+fn after_one_sale() -> (Launcher, Vec<u8>) {
+    let group = launcher();
     assert_eq!(group.start(0, "plain").ask("INCR tickets"), "1");
     let saved = fs::read(group.path(FILE)).unwrap();
     (group, saved)
@@ -21,22 +23,11 @@ fn a_restart_continues_from_the_last_complete_save() {
     fs::write(group.path("tickets-0.tmp"), "what a crash in the middle of a save has left").unwrap();
     assert_eq!(group.start(0, "plain").ask("INCR tickets"), "2");
 
-    let mut command = group.command(0, "plain");
-    command.args(["--no-fsync", "--pidfile", "0.pid"]);
-    let member = Member::spawn(command, group.port(0));
-    member.next_line();
-    assert_eq!(fs::read_to_string(group.path("0.pid")).unwrap(), format!("{}\n", member.process.child.id()));
+    let member = group.start(0, "plain --no-fsync --pidfile 0.pid");
+    assert_eq!(fs::read_to_string(group.path("0.pid")).unwrap(), format!("{}\n", member.pid()));
     assert_eq!(member.ask("INCR tickets"), "3");
     drop(member);
     assert_eq!(group.start(0, "plain").ask("INCR tickets"), "4");
-}
-
-#[test]
-fn the_file_of_another_design_is_refused_and_left_unchanged() {
-    let (group, saved) = after_one_sale();
-    // This design saves the same type, so it could decode the file.
-    group.spawn(0, "late").assert_fails_with("cannot load tickets-0.dat: another design, or another version");
-    assert_eq!(fs::read(group.path(FILE)).unwrap(), saved);
 }
 
 #[test]
@@ -58,14 +49,15 @@ fn a_damaged_file_is_refused_and_left_unchanged() {
 
 #[test]
 fn an_unreadable_file_is_not_taken_for_a_missing_one() {
-    let group = Group::new();
+    let group = launcher();
     fs::create_dir(group.path(FILE)).unwrap();
     group.spawn(0, "plain").assert_fails_with("cannot load tickets-0.dat: ");
 }
 
 #[test]
 fn a_second_process_cannot_use_the_file_even_on_other_ports() {
-    let (group, other_ports) = (Group::new(), Group::new());
+    let group = launcher();
+    let other_ports = launcher();
     let first = group.start(0, "plain");
     assert_eq!(first.ask("INCR tickets"), "1");
 
@@ -77,7 +69,7 @@ fn a_second_process_cannot_use_the_file_even_on_other_ports() {
 
 #[test]
 fn a_port_in_use_is_named() {
-    let group = Group::new();
+    let group = launcher();
     let _tcp = TcpListener::bind((Ipv4Addr::LOCALHOST, group.port(0))).unwrap();
     let _udp = UdpSocket::bind((Ipv4Addr::LOCALHOST, group.port(1))).unwrap();
     for member in [0, 1] {
@@ -100,19 +92,19 @@ fn a_failed_save_ends_the_member_before_it_replies() {
 
 #[test]
 fn a_panic_ends_the_member_and_names_the_line_of_the_design() {
-    let group = Group::new();
+    let group = launcher();
     let member = group.start(0, "panics");
     assert_eq!(member.ask("INCR tickets"), "1");
     assert!(member.connect().ask("INCR tickets").is_err());
 
-    let stderr = member.stderr();
+    let stderr = member.wait_for_failure();
     let line = stderr.lines().find_map(|line| line.strip_prefix("the panic of line ")).expect(&stderr);
     assert!(stderr.contains(&format!("probe.rs:{line}:")), "{stderr}");
 }
 
 #[test]
 fn a_redirection_to_an_unknown_member_is_an_error() {
-    let group = Group::new();
+    let group = launcher();
     let member = group.start(0, "misdirects");
     assert!(member.connect().ask("INCR tickets").is_err());
     member.assert_fails_with("the design redirected to member 3, which does not exist");
@@ -120,6 +112,6 @@ fn a_redirection_to_an_unknown_member_is_an_error() {
 
 #[test]
 fn a_member_outside_the_group_is_refused() {
-    let stderr = Group::new().spawn(3, "plain").stderr();
+    let stderr = launcher().spawn(3, "plain").wait_for_failure();
     assert!(stderr.contains("3 is not in 0..=2"), "{stderr}");
 }
