@@ -74,6 +74,10 @@ impl Server {
         self.program == "ha-proxy"
     }
 
+    pub(crate) fn is_ticket_server(&self) -> bool {
+        self.program == "ticket-server"
+    }
+
     /// The scratch folder in or below which the server runs.
     pub(crate) fn scratch_folder(&self) -> &Path {
         let is_scratch = |folder: &&Path| {
@@ -87,6 +91,7 @@ impl Server {
     pub(crate) fn node(&self) -> Result<Node> {
         ensure!(!self.ports.is_empty(), "does not listen on 127.0.0.1");
         ensure!(!self.is_proxy(), "is a proxy");
+        ensure!(!self.is_ticket_server(), "is a member of ticket-server, which does not report its role");
         let port = self.ports[0];
         // A server that is frozen or requires a password has no `INFO`, but still gets a row.
         let info = local::ask(port, "INFO").unwrap_or_default();

@@ -44,25 +44,40 @@ pub(crate) fn read_own(repo: &Repo, logs: &[PathBuf], reader: &mut Reader) -> Re
 /// since.
 pub(crate) fn own_logs(repo: &Repo) -> Vec<PathBuf> {
     let planned = || Plan::load(repo).iter().flat_map(Plan::nodes).map(|node| node.name).collect();
-    let (began, names) =
-        action_log::beginning(repo).map_or_else(|| (None, planned()), |(time, names)| (Some(time), names));
+    let names = action_log::beginning(repo).map_or_else(planned, |(_, names)| names);
     let mut logs = Vec::from_iter(names.iter().map(|name| nodes_folder(repo).join(format!("{name}.log"))));
-    if let Some(began) = began.filter(|_| std::env::var_os(TEST_FOLDER).is_none()) {
-        let entries = |folder: &Path| files::sorted_entries(folder).unwrap_or_default();
-        let is_scratch = |folder: &PathBuf| {
-            folder
-                .file_name()
-                .is_some_and(|name| name.to_string_lossy().starts_with(crate::folders::SCRATCH_PREFIX))
-        };
-        let is_current = |file: &PathBuf| {
-            file.extension().is_some_and(|ending| ending == "log")
-                && file.metadata().and_then(|file| file.modified()).is_ok_and(|time| time > began)
-        };
-        let folders = entries(&repo.path("target")).into_iter().filter(is_scratch);
-        logs.extend(folders.flat_map(|folder| entries(&folder)).filter(is_current));
-    }
+    let is_log = |file: &PathBuf| file.extension().is_some_and(|ending| ending == "log");
+    logs.extend(current_scratch_files(repo).into_iter().filter(is_log));
     logs.retain(|log| log.is_file());
     logs
+}
+
+/// The files in scratch folders that have changed since the current nodes or the current section began.
+fn current_scratch_files(repo: &Repo) -> Vec<PathBuf> {
+    let beginning = action_log::beginning(repo).filter(|_| std::env::var_os(TEST_FOLDER).is_none());
+    let Some((began, _)) = beginning else { return Vec::new() };
+    let entries = |folder: &Path| files::sorted_entries(folder).unwrap_or_default();
+    let is_scratch = |folder: &PathBuf| {
+        folder
+            .file_name()
+            .is_some_and(|name| name.to_string_lossy().starts_with(crate::folders::SCRATCH_PREFIX))
+    };
+    let is_current =
+        |file: &PathBuf| file.metadata().and_then(|file| file.modified()).is_ok_and(|time| time > began);
+    let folders = entries(&repo.path("target")).into_iter().filter(is_scratch);
+    folders.flat_map(|folder| entries(&folder)).filter(is_current).collect()
+}
+
+/// Whether `ticket-server` has run in a scratch folder since then. Each start rewrites its lock file.
+pub(crate) fn has_ticket_server_run(repo: &Repo) -> bool {
+    let is_lock = |name: &str| name.starts_with("tickets-") && name.ends_with(".lock");
+    current_scratch_files(repo).iter().filter_map(|file| file.file_name()?.to_str()).any(is_lock)
+}
+
+/// Whether this file has a line of Redis, Valkey or `ha-server`.
+pub(crate) fn has_server_lines(log: &Path) -> bool {
+    let mut reader = Reader::default();
+    read_file(&mut reader, &log.to_string_lossy(), log).is_ok() && reader.finish().has_lines()
 }
 
 fn own_account(repo: &Repo, logs: &[PathBuf]) -> Option<Account> {

@@ -29,7 +29,7 @@ pub(crate) const COPY: &str = "cargo workbook cluster copy";
 pub(crate) const UP: &str = "cargo workbook cluster up";
 
 /// How to restart a server that the reader has started, whose options `up` does not know.
-const BY_HAND: &str = "repeat your own command, in the same folder.";
+pub(super) const BY_HAND: &str = "repeat your own command, in the same folder.";
 
 /// What other commands print instead of advice that depends on the state of all nodes.
 pub(crate) const NEXT_STEP: &str = "For the next step: cargo workbook cluster status";

@@ -2,6 +2,7 @@
 
 use repository::Repo;
 
+use super::advice::BY_HAND;
 use super::node_status::NodeStatus;
 use super::table::StatusTable;
 use super::{cluster_table, exercise_calls, replication_tree, sentinel_table};
@@ -86,7 +87,14 @@ pub(crate) fn scratch_table(repo: &Repo, servers: &[Server]) -> StatusTable {
     }
     let pid = |port| pid_on(servers, port);
     let in_cluster = nodes.iter().any(|node| node.in_cluster);
-    nodes.extend(exited(repo, servers).into_iter().map(|port| Node { in_cluster, ..node_on(port, "") }));
+    for port in exited(repo, servers) {
+        // This may have been a member of `ticket-server` too, whose loss says nothing about any master.
+        if servers.iter().any(Server::is_ticket_server) {
+            notes.push(format!("{port} is down. To restart it: {BY_HAND}"));
+        } else {
+            nodes.push(Node { in_cluster, ..node_on(port, "") });
+        }
+    }
     nodes.sort_by_key(|node| node.port);
     let mut table = probe(&nodes, |node| pid(node.port));
     table.notes.extend(notes);

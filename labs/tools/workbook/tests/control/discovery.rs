@@ -99,3 +99,29 @@ fn the_child_that_saves_a_snapshot_is_stopped_but_is_not_a_server() {
     assert!(!workbook.expect(script, &["Stopped 1 server"]).contains("redis-server"));
     assert_eq!(workbook.processes(), []);
 }
+
+#[test]
+#[ignore = "uses the book's ports"]
+fn status_and_log_make_no_claim_about_the_members_of_ticket_server() {
+    // `cargo test` at the root builds the test program, which has the same driver and needs no lab.
+    let script = r#"
+        ln -s "$(dirname "$WORKBOOK")/ticket-test-server" tools/ticket-server; test -e tools/ticket-server
+        eval "$(cargo workbook scratch)"
+        for member in 0 1 2; do ticket-server $member plain > 710$member.log & done
+        for port in 7100 7101 7102; do await PONG ha-cli -p $port PING; done
+        cargo workbook cluster status; cargo workbook cluster log
+        cargo workbook cluster kill 7100; cargo workbook cluster status; cargo workbook cluster log
+        ha-server --port 7110 > 7110.log & await Ready cat 7110.log
+        cargo workbook cluster status; echo beside a node:; cargo workbook cluster log"#;
+    let no_roles = "ticket-server does not log";
+    let expected = [
+        ["7100 (process", "is a member of ticket-server", no_roles],
+        ["7101 (process", "7100 is down. To restart it", no_roles],
+        ["Writes are accepted by 7110.", no_roles, "kill 7100"],
+    ];
+    let screen = Workbook::new().expect(script, expected.as_flattened());
+    let (only_members, _) = screen.split_once("beside a node:").unwrap();
+    for claim in ["Writes fail", "returns an error", "no failure", "No change of roles"] {
+        assert!(!only_members.contains(claim), "{screen}");
+    }
+}

@@ -7,8 +7,12 @@ use clap::Args;
 use formats::files;
 use log_reader::{Layout, Reader};
 use repository::Repo;
+use terminal::say;
 
 use crate::{discovery, logs};
+
+const TICKET_SERVER: &str =
+    "ticket-server does not log its members' roles, so this command cannot tell what has happened to them.";
 
 /// The options of `cluster log`.
 #[derive(Args, Clone, Debug)]
@@ -31,6 +35,13 @@ pub(crate) fn run(options: &Options) -> Result<()> {
     if options.files.is_empty() {
         let repo = Repo::find().context("name the log files, or - for standard input")?;
         let logs = logs::own_logs(&repo);
+        if logs::has_ticket_server_run(&repo) {
+            say!("  {TICKET_SERVER}");
+            // A report on no server's lines would claim that they show no failure.
+            if !logs.iter().any(|log| logs::has_server_lines(log)) {
+                return Ok(());
+            }
+        }
         ensure!(
             !logs.is_empty(),
             "no node has run here yet, and no file is named.\n  {}",
