@@ -101,7 +101,7 @@ mod tests {
     fn the_files_of_earlier_releases_load_whole() {
         type Disk = <solution_9::task::Process as Member>::Disk;
         let releases = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/releases");
-        for release in ["af8fdc57"] {
+        for release in ["af8fdc57", "c1648d15"] {
             let file = StateFile::new::<Disk>(releases.join(release).join("stored/tickets-1.dat"), false);
             let state: Disk = postcard::from_bytes(&file.load().unwrap().unwrap()).unwrap();
             assert_eq!(format!("{state:?}"), "State { epoch: 1, tickets: 300 }", "{release}");
