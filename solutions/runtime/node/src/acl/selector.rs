@@ -278,6 +278,15 @@ impl Selector {
         };
         self.all_channels || self.channels.iter().any(fits)
     }
+
+    /// Does each of this selector's rules for channels appear in one of `others`, or do they allow all?
+    pub(crate) fn channels_are_within(&self, others: &[Selector]) -> bool {
+        if others.iter().any(|other| other.all_channels) {
+            return true;
+        }
+        let is_kept = |pattern| others.iter().any(|other| other.channels.contains(pattern));
+        !self.all_channels && self.channels.iter().all(is_kept)
+    }
 }
 
 /// Does a rule, without its sign, name a command or category of a newer server?

@@ -120,6 +120,11 @@ impl Node {
         (counts.full, counts.partial, counts.refused)
     }
 
+    /// How often the node has visited all of its connections.
+    pub fn connection_scans(&self) -> u64 {
+        self.conns.scans()
+    }
+
     /// `master_failover_state` of `INFO`.
     pub fn failover_state(&self) -> &'static str {
         self.replication.failover_state()

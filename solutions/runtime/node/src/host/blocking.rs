@@ -175,6 +175,11 @@ impl Blocking {
 }
 
 impl Node {
+    /// The blocked clients, in the order of their IDs.
+    pub(super) fn blocked_clients(&self) -> impl Iterator<Item = &Conn> {
+        self.blocking.clients.values().filter_map(|id| self.conns.get(*id))
+    }
+
     /// Retries the clients that are blocked on ready keys, until no more can be served.
     pub(crate) fn serve_waiting(&mut self) {
         if self.blocking.ready.is_empty() || self.propagation.in_unit() {
@@ -285,12 +290,8 @@ impl Node {
 
     /// Disconnects all blocked clients when the node becomes a replica.
     pub(crate) fn disconnect_blocked(&mut self) {
-        let waiting: Vec<ConnId> = self
-            .conns
-            .iter()
-            .filter(|conn| conn.blocked.is_some() && matches!(conn.kind, Kind::Client))
-            .map(|conn| conn.id)
-            .collect();
+        let clients = self.blocked_clients().filter(|conn| matches!(conn.kind, Kind::Client));
+        let waiting: Vec<ConnId> = clients.map(|conn| conn.id).collect();
         for id in waiting {
             self.abort_wait(id, Some("UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)"));
             self.close(id);

@@ -1,3 +1,6 @@
+use std::cell::Cell;
+use std::collections::{BTreeMap, BTreeSet};
+
 use bytes::BytesMut;
 use core_types::{Endpoint, Frame, Millis, Offset, Protocol};
 
@@ -160,6 +163,10 @@ impl Conn {
         matches!(self.kind, Kind::Replica)
     }
 
+    fn is_evictable(&self) -> bool {
+        self.counted_memory > 0 && !self.no_evict
+    }
+
     /// Is the peer on this machine? An address that does not parse is the path of a Unix socket.
     pub(crate) fn is_local(&self) -> bool {
         let addr = self.addr.parse::<std::net::SocketAddr>();
@@ -210,10 +217,18 @@ const CONN_OVERHEAD: usize = 700;
 pub(crate) struct Conns {
     slots: Vec<Slot>,
     free: Vec<u32>,
-    open: usize,
+    /// The connections that `CLIENT LIST` shows, by `CLIENT ID`.
+    clients: BTreeMap<u64, ConnId>,
+    /// All other connections: see [`Conn::is_client`].
+    links: BTreeSet<ConnId>,
     next_client_id: u64,
     /// The memory of all normal and Pub/Sub clients, which `maxmemory-clients` limits.
     clients_memory: usize,
+    /// The clients that may be evicted, by their memory. Updating it slows every command, so it exists only
+    /// while clients are being evicted.
+    evictable: Option<BTreeSet<(usize, ConnId)>>,
+    /// How often [`Conns::iter`] has been called.
+    scans: Cell<u64>,
 }
 
 #[derive(Debug, Default)]
@@ -223,7 +238,7 @@ struct Slot {
 }
 
 impl Conns {
-    pub(crate) fn open(&mut self, addr: String, local_addr: String, now: Millis) -> ConnId {
+    pub(crate) fn open(&mut self, kind: Kind, addr: String, local_addr: String, now: Millis) -> ConnId {
         let slot = self.free.pop().unwrap_or_else(|| {
             self.slots.push(Slot::default());
             (self.slots.len() - 1) as u32
@@ -231,8 +246,9 @@ impl Conns {
         let entry = &mut self.slots[slot as usize];
         let id = ConnId { slot, generation: entry.generation };
         self.next_client_id += 1;
-        entry.conn = Some(Box::new(Conn {
+        let conn = entry.conn.insert(Box::new(Conn {
             id,
+            kind,
             client_id: self.next_client_id,
             addr,
             local_addr,
@@ -242,7 +258,11 @@ impl Conns {
             reply_begins: usize::MAX,
             ..Conn::default()
         }));
-        self.open += 1;
+        if conn.is_client() {
+            self.clients.insert(conn.client_id, id);
+        } else {
+            self.links.insert(id);
+        }
         id
     }
 
@@ -252,8 +272,12 @@ impl Conns {
         let conn = slot.conn.take()?;
         slot.generation = slot.generation.wrapping_add(1);
         self.free.push(id.slot);
-        self.open -= 1;
+        self.clients.remove(&conn.client_id);
+        self.links.remove(&id);
         self.clients_memory -= conn.counted_memory;
+        if let Some(evictable) = &mut self.evictable {
+            evictable.remove(&(conn.counted_memory, id));
+        }
         Some(conn)
     }
 
@@ -266,13 +290,34 @@ impl Conns {
         self.slot_mut(id)?.conn.as_deref_mut()
     }
 
+    /// The client with this `CLIENT ID`. Returns `None` if it is taken out.
+    pub(crate) fn find_client(&self, client_id: u64) -> Option<&Conn> {
+        self.get(*self.clients.get(&client_id)?)
+    }
+
+    /// The number of connections that `CLIENT LIST` shows.
+    pub(crate) fn client_count(&self) -> usize {
+        self.clients.len()
+    }
+
+    /// The connections that `CLIENT LIST` omits.
+    pub(crate) fn links(&self) -> impl Iterator<Item = &Conn> {
+        self.links.iter().filter_map(|id| self.get(*id))
+    }
+
+    pub(crate) fn scans(&self) -> u64 {
+        self.scans.get()
+    }
+
+    /// Visits all connections. There may be many thousands, so a command should use an index if it can.
     pub(crate) fn iter(&self) -> impl Iterator<Item = &Conn> {
+        self.scans.update(|scans| scans + 1);
         self.slots.iter().filter_map(|slot| slot.conn.as_deref())
     }
 
     /// The number of open connections, including any that are taken out.
     pub(crate) fn len(&self) -> usize {
-        self.open
+        self.clients.len() + self.links.len()
     }
 
     pub(crate) fn clients_memory(&self) -> usize {
@@ -286,8 +331,26 @@ impl Conns {
         // eviction.
         let is_gone = conn.closing && conn.out.is_empty();
         let memory = if matches!(conn.kind, Kind::Client) && !is_gone { conn.memory() } else { 0 };
-        self.clients_memory -= std::mem::replace(&mut conn.counted_memory, memory);
+        let before = std::mem::replace(&mut conn.counted_memory, memory);
+        self.clients_memory -= before;
         self.clients_memory += memory;
+        if let Some(evictable) = &mut self.evictable {
+            update_evictable(evictable, conn, before);
+        }
+    }
+
+    /// Removes the largest client from those that may be evicted, and returns it with its memory.
+    pub(crate) fn pop_evictable(&mut self) -> Option<(usize, ConnId)> {
+        if self.evictable.is_none() {
+            let clients = self.iter().filter(|conn| conn.is_evictable());
+            self.evictable = Some(clients.map(|conn| (conn.counted_memory, conn.id)).collect());
+        }
+        self.evictable.as_mut()?.pop_last()
+    }
+
+    /// Stops tracking the clients that may be evicted, until the next eviction.
+    pub(crate) fn forget_evictable(&mut self) {
+        self.evictable = None;
     }
 
     /// Drops `count` bytes that the driver has written. Returns the connection, and whether its output has
@@ -308,6 +371,15 @@ impl Conns {
 
     fn slot_mut(&mut self, id: ConnId) -> Option<&mut Slot> {
         self.slots.get_mut(id.slot()).filter(|slot| slot.generation == id.generation)
+    }
+}
+
+/// Moves a connection within [`Conns::evictable`]. `before` is the memory under which it was listed.
+#[cold]
+fn update_evictable(evictable: &mut BTreeSet<(usize, ConnId)>, conn: &Conn, before: usize) {
+    evictable.remove(&(before, conn.id));
+    if conn.is_evictable() {
+        evictable.insert((conn.counted_memory, conn.id));
     }
 }
 

@@ -15,7 +15,7 @@ impl Node {
         self.stats.connections_received += 1;
         // Bus links count too, as in Redis, because `maxclients` keeps files free for snapshots.
         let full = self.conns.len() >= self.config.maxclients;
-        let id = self.conns.open(peer.addr, peer.local_addr, now);
+        let id = self.conns.open(Kind::Client, peer.addr, peer.local_addr, now);
         let refusal = if full && self.cluster.is_some() {
             Some("-ERR max number of clients + cluster connections reached\r\n")
         } else if full {
@@ -170,7 +170,7 @@ impl Node {
         if error == ConnectError::UnknownHost {
             self.sentinel_link_unresolved(id);
         }
-        let conn = self.forget_conn(id);
+        let conn = self.conns.remove(id);
         self.link_lost(id, Some(why));
         if let Some(conn) = conn {
             self.sentinel_link_lost(&conn, why);
@@ -192,7 +192,7 @@ impl Node {
             return self.defer(Event::Closed(id));
         }
         self.drain_master_link(id);
-        let Some(mut conn) = self.forget_conn(id) else { return };
+        let Some(mut conn) = self.conns.remove(id) else { return };
         if !conn.closing {
             self.detach(&mut conn);
         }

@@ -80,7 +80,7 @@ impl Node {
         });
         match admitted {
             Ok(call) if self.is_paused_for(conn, call.spec) => {
-                conn.postponed = true;
+                self.postpone(conn);
                 return false;
             }
             Ok(call) => self.queue_or_run(conn, call, args),

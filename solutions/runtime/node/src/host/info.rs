@@ -193,21 +193,16 @@ impl Node {
     }
 
     fn info_clients(&self) -> Vec<(String, String)> {
-        let (mut own, mut max_input, mut max_output) = (0, 0, 0);
-        for conn in self.conns.iter() {
-            own += usize::from(!conn.is_client());
-            max_input = conn.input.pending.len().max(max_input);
-            max_output = conn.out.len().max(max_output);
-        }
-        let clients = self.conns.len() - self.replication.replicas().len() - own;
+        let clients = self.conns.client_count() - self.replication.replicas().len();
+        let peaks = self.buffer_peaks.recent();
         let links = self.cluster.as_ref().map_or(0, |cluster| cluster.wanted_links());
         fields([
             ("connected_clients", clients.to_string()),
             ("cluster_connections", links.to_string()),
             ("maxclients", self.config.maxclients.to_string()),
-            ("client_recent_max_input_buffer", max_input.to_string()),
-            ("client_recent_max_output_buffer", max_output.to_string()),
-            ("blocked_clients", (self.blocking.clients() + self.postponed_clients()).to_string()),
+            ("client_recent_max_input_buffer", peaks.input.to_string()),
+            ("client_recent_max_output_buffer", peaks.output.to_string()),
+            ("blocked_clients", (self.blocking.clients() + self.postponed.len()).to_string()),
             ("tracking_clients", "0".into()),
             ("clients_in_timeout_table", self.blocking.clients_with_deadline().to_string()),
         ])

@@ -24,7 +24,7 @@ use crate::host::background::PARTS;
 use crate::host::conn::{Conn, Kind};
 use crate::host::latency_monitor::LatencyEvent;
 use crate::layers::offsets::BLOCK_SIZE;
-use crate::layers::trees::{self, SoftLimitTimer};
+use crate::layers::trees;
 
 pub(crate) const OUT_OF_MEMORY: &str = "OOM command not allowed when used memory > 'maxmemory'.";
 
@@ -154,16 +154,9 @@ impl Node {
     /// Closes clients, largest first, until their total memory is within `limit`.
     #[cold]
     fn evict_clients(&mut self, limit: u64) {
-        let clients = self.conns.iter().filter(|conn| conn.counted_memory > 0);
-        let mut clients: Vec<(usize, ConnId, bool)> =
-            clients.map(|conn| (conn.counted_memory, conn.id, conn.no_evict)).collect();
-        let mut total: usize = clients.iter().map(|(size, ..)| size).sum();
-        clients.sort_unstable();
-        for (size, id, _) in clients.into_iter().rev().filter(|(.., stays)| !stays) {
-            if total as u64 <= limit {
-                return;
-            }
-            total -= size;
+        while self.conns.clients_memory() as u64 > limit
+            && let Some((size, id)) = self.conns.pop_evictable()
+        {
             self.with_conn(id, |node, conn| node.evict_client(conn, size));
         }
     }
@@ -235,20 +228,6 @@ impl Node {
         } else if conn.out.has_overflowed() {
             // The lower of the two limits was `maxmemory-clients`.
             self.evict_client(conn, conn.memory().max(conn.out.len()));
-        }
-    }
-
-    /// Checks the soft output limits once a second. They depend on time, so they can trigger without output.
-    pub(crate) fn check_all_outputs(&mut self) {
-        let late: Vec<ConnId> = self
-            .conns
-            .iter()
-            .filter(|conn| conn.over_limit != SoftLimitTimer::default())
-            .map(|conn| conn.id)
-            .collect();
-        for id in late {
-            // `with_conn` checks the limits.
-            self.with_conn(id, |_, _| {});
         }
     }
 

@@ -26,7 +26,7 @@ impl MemoryOverhead {
             backlog: backlog as u64,
             replicas: (replica_connections + log - backlog) as u64,
             clients: node.conns.clients_memory() as u64,
-            cluster_links: node.cluster_host.bus.memory(&node.conns) as u64,
+            cluster_links: node.bus_memory() as u64,
             aof_buffer: node.persistence.aof.memory() as u64,
         }
     }

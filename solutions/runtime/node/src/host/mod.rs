@@ -14,7 +14,7 @@
 //! | `replication`, `cluster`, `sentinel`, `persistence`, `migrate` | the hosts of the state machines |
 //! | `files`, `acl_file`, `durability_barrier` | file events; the ACL file; output that waits for a file |
 //! | `pubsub`, `monitor` | messages to clients |
-//! | `background`, `expiry`, `memory` | background work between commands |
+//! | `background`, `expiry`, `memory`, `clients_cron` | background work between commands |
 //! | `info`, `stats`, `resource_usage`, `latency_histogram`, `latency_monitor`, `slowlog` | statistics |
 //! | `accessors`, `exercise_calls`, `partition` | support for tests and exercises |
 //! | `process`, `shutdown`, `http` | the process and its end; peers that speak HTTP |
@@ -25,6 +25,7 @@ mod auth;
 mod background;
 mod blocked_node;
 mod blocking;
+mod clients_cron;
 mod cluster;
 mod commands;
 mod conn;
@@ -94,6 +95,8 @@ pub struct Node {
     /// When the running transaction began. Its keys do not expire while one of its commands blocks the node.
     transaction_time: Option<Millis>,
     paused: Option<pause::Pause>,
+    /// The clients whose next command waits for the end of a pause.
+    postponed: BTreeSet<ConnId>,
     listeners: pubsub::Listeners,
     partition: partition::Partition,
 
@@ -116,6 +119,7 @@ pub struct Node {
 
     // Statistics and diagnostics.
     stats: stats::Stats,
+    buffer_peaks: clients_cron::BufferPeaks,
     resource_usage: resource_usage::ResourceUsage,
     diagnostics: Diagnostics,
 }
@@ -195,11 +199,13 @@ impl Node {
             replication_host: Default::default(),
             cluster_host: Default::default(),
             stats: Default::default(),
+            buffer_peaks: Default::default(),
             resource_usage: Default::default(),
             diagnostics: Default::default(),
             blocked: Default::default(),
             transaction_time: None,
             paused: None,
+            postponed: BTreeSet::new(),
             files: Default::default(),
             migrations: Default::default(),
             cluster: None,
@@ -271,9 +277,9 @@ impl Node {
 
     /// Asks the driver to open a connection. Output is held until it is established.
     fn connect(&mut self, to: Endpoint, kind: conn::Kind) -> ConnId {
-        let id = self.conns.open(to.to_string(), String::new(), self.now);
+        let id = self.conns.open(kind, to.to_string(), String::new(), self.now);
         if let Some(conn) = self.conns.get_mut(id) {
-            (conn.kind, conn.target) = (kind, Some(to.clone()));
+            conn.target = Some(to.clone());
             (conn.authenticated, conn.connecting) = (true, true);
         }
         self.ask(Effect::Connect { conn: id, to });

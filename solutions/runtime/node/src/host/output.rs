@@ -117,6 +117,7 @@ impl Node {
     pub(crate) fn detach(&mut self, conn: &mut Conn) {
         self.unblock(conn);
         conn.postponed = false;
+        self.postponed.remove(&conn.id);
         self.diagnostics.monitors.remove(&conn.id);
         self.watches.unwatch_all(conn);
         self.listeners.unsubscribe_all(conn);

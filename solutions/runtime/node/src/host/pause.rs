@@ -7,7 +7,6 @@
 use core_types::{Args, Millis};
 use keyspace::{CommandSpec, Flags};
 
-use crate::effect::ConnId;
 use crate::host::Node;
 use crate::host::conn::{Conn, Kind};
 
@@ -35,12 +34,17 @@ impl Node {
         self.release_postponed();
     }
 
+    /// Makes the client's next command wait for the end of the pause.
+    #[cold]
+    pub(super) fn postpone(&mut self, conn: &mut Conn) {
+        conn.postponed = true;
+        self.postponed.insert(conn.id);
+    }
+
     /// Resumes all postponed clients. They are postponed again if another pause is still active.
     pub(crate) fn release_postponed(&mut self) {
         self.replication.pause_ended();
-        let waiting: Vec<ConnId> =
-            self.conns.iter().filter(|conn| conn.postponed).map(|conn| conn.id).collect();
-        for id in waiting {
+        for id in std::mem::take(&mut self.postponed) {
             if let Some(conn) = self.conns.get_mut(id) {
                 conn.postponed = false;
                 self.blocking.resume(id);
@@ -95,10 +99,5 @@ impl Node {
         let has_writing_subcommands = |spec: &CommandSpec| ["cluster", "function"].contains(&spec.name);
         pause.all
             || command.is_none_or(|command| writes(command.spec) || has_writing_subcommands(command.spec))
-    }
-
-    /// The number of clients that wait for the pause to end.
-    pub(crate) fn postponed_clients(&self) -> usize {
-        if !self.is_paused() { 0 } else { self.conns.iter().filter(|conn| conn.postponed).count() }
     }
 }

@@ -114,6 +114,11 @@ impl Listeners {
         &self.by_name[space as usize]
     }
 
+    /// True if no client has a subscription.
+    pub(super) fn is_empty(&self) -> bool {
+        self.by_name.iter().all(BTreeMap::is_empty)
+    }
+
     /// True if a client has subscribed to this channel by its name.
     pub(super) fn has_subscribers(&self, channel: &[u8]) -> bool {
         self.of(Space::Channel).contains_key(channel)

@@ -1,10 +1,8 @@
 //! The node's timers and periodic work.
 
-use core_types::{LogLevel, Millis};
+use core_types::Millis;
 
-use crate::effect::ConnId;
 use crate::host::Node;
-use crate::host::conn::{Conn, Kind};
 use crate::migrate::Ended;
 
 /// The interval for active expiry and for starting snapshots: ten times a second, Redis's default `hz`.
@@ -64,8 +62,7 @@ impl Node {
         }
         if second {
             self.in_replication(|context| context.cron());
-            self.close_idle_clients();
-            self.check_all_outputs();
+            self.clients_cron();
         }
         self.advance_job();
         self.in_cluster(|context| context.end_election_delay());
@@ -95,8 +92,7 @@ impl Node {
             self.resource_usage.sample_memory();
         }
         if second {
-            self.close_idle_clients();
-            self.check_all_outputs();
+            self.clients_cron();
         }
         self.end_due_pause();
         self.sentinel_tick();
@@ -125,36 +121,5 @@ impl Node {
             self.background.deadline(),
         ];
         Some(deadlines.into_iter().flatten().fold(self.timers.cron.min(self.timers.second), Millis::min))
-    }
-
-    /// Closes the clients that have been idle for longer than `timeout` (Redis's `clientsCronHandleTimeout`).
-    fn close_idle_clients(&mut self) {
-        if self.config.timeout == Millis::ZERO {
-            return;
-        }
-
-        let timed_out: Vec<ConnId> =
-            self.conns.iter().filter(|conn| self.has_timed_out(conn)).map(|conn| conn.id).collect();
-        for id in timed_out {
-            self.log(LogLevel::Verbose, "Closing idle client");
-            // If output is pending, the client has stopped reading, so there is no point in waiting for it.
-            self.drop_now(id);
-        }
-    }
-
-    fn has_timed_out(&self, conn: &Conn) -> bool {
-        // Links to other servers have their own timeouts, such as `repl-timeout`.
-        if !matches!(conn.kind, Kind::Client) || conn.closing {
-            return false;
-        }
-
-        // These clients are expected to be silent, because it is the node's turn to send.
-        let only_listens = conn.is_monitor || !conn.subscriptions.is_empty();
-        let awaits_reply = conn.waits() || self.holds_back(conn.id);
-        if only_listens || awaits_reply {
-            return false;
-        }
-
-        self.now.since(conn.last_interaction) > self.config.timeout
     }
 }

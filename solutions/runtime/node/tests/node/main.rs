@@ -11,6 +11,7 @@ mod http_peer;
 mod idle_clients;
 mod lints;
 mod log_lines;
+mod many_clients;
 mod newer_configs;
 mod newer_masters;
 mod persistence;

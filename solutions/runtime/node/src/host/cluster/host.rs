@@ -35,35 +35,22 @@ const BUS_OVERHEAD: usize = 64;
 #[derive(Debug, Default)]
 pub(crate) struct BusConns {
     by_link: BTreeMap<LinkId, ConnId>,
-    /// The number of bus connections, including those that are closing.
-    pub(crate) open: usize,
     /// The cluster's outputs are being carried out. Nested events append theirs to the queue.
     serving: bool,
     /// Incoming packets of this type are dropped, for tests.
     pub(super) dropped: Option<u16>,
 }
 
-impl BusConns {
-    /// Counts a new connection, and returns its state.
-    fn add(&mut self, config: &Config, link: Option<LinkId>) -> Kind {
+impl BusConn {
+    /// The state of a new connection.
+    fn new(config: &Config, link: Option<LinkId>) -> Box<BusConn> {
         // The largest `PUBLISH` packet holds a channel and a message, each of the maximum bulk length.
         let longest = (config.proto_max_bulk_len as u64).saturating_mul(2);
-        self.open += 1;
-        Kind::Bus(Box::new(BusConn { link, decoder: Decoder::new(longest) }))
+        Box::new(BusConn { link, decoder: Decoder::new(longest) })
     }
+}
 
-    /// The memory of the bus connections, including unused buffer capacity (`mem_cluster_links`).
-    pub(crate) fn memory(&self, conns: &Conns) -> usize {
-        let of = |conn: &Conn| match &conn.kind {
-            Kind::Bus(bus) => BUS_OVERHEAD + conn.memory() + bus.decoder.allocated(),
-            _ => 0,
-        };
-        match self.open {
-            0 => 0,
-            _ => conns.iter().map(of).sum(),
-        }
-    }
-
+impl BusConns {
     /// The length and the capacity of a link's output buffer (`CLUSTER LINKS`).
     fn output_buffer(&self, conns: &Conns, link: LinkId) -> (usize, usize) {
         let conn = self.by_link.get(&link).and_then(|id| conns.get(*id));
@@ -135,8 +122,7 @@ impl Node {
             Output::Log { level, text } => self.log(level, text),
 
             Output::Connect { link, to } => {
-                let kind = self.cluster_host.bus.add(&self.config, Some(link));
-                let id = self.connect(to, kind);
+                let id = self.connect(to, Kind::Bus(BusConn::new(&self.config, Some(link))));
                 self.cluster_host.bus.by_link.insert(link, id);
             }
             Output::Send { link, packet, after } => self.queue_packet(link, &packet, after),
@@ -180,14 +166,14 @@ impl Node {
     /// Another node has connected to our bus port.
     pub fn accept_bus(&mut self, now: Millis, peer: Peer) -> ConnId {
         self.now = now;
-        let id = self.conns.open(peer.addr.clone(), peer.local_addr.clone(), now);
+        let kind = Kind::Bus(BusConn::new(&self.config, None));
+        let id = self.conns.open(kind, peer.addr.clone(), peer.local_addr.clone(), now);
         // Bus packets can change the data set, so refuse connections while it is loading.
         let ready = !self.persistence.is_loading();
         let accept = |context: &mut Context<'_>| context.accept(ip_of(&peer.addr), ip_of(&peer.local_addr));
         let link = if ready { self.in_cluster(accept) } else { None };
-        let kind = self.cluster_host.bus.add(&self.config, link);
-        if let Some(conn) = self.conns.get_mut(id) {
-            conn.kind = kind;
+        if let Some(Conn { kind: Kind::Bus(bus), .. }) = self.conns.get_mut(id) {
+            bus.link = link;
         }
         self.cluster_host.bus.by_link.extend(link.map(|link| (link, id)));
         self.log(LogLevel::Verbose, format!("Accepting cluster node connection from {}", peer.addr));
@@ -202,11 +188,13 @@ impl Node {
         self.conns.get(id).is_some_and(|conn| matches!(conn.kind, Kind::Bus(_)))
     }
 
-    /// Removes a closed connection from the table.
-    pub(crate) fn forget_conn(&mut self, id: ConnId) -> Option<Box<Conn>> {
-        let conn = self.conns.remove(id)?;
-        self.cluster_host.bus.open -= usize::from(matches!(conn.kind, Kind::Bus(_)));
-        Some(conn)
+    /// The memory of the bus connections, including unused buffer capacity (`mem_cluster_links`).
+    pub(crate) fn bus_memory(&self) -> usize {
+        let memory = |conn: &Conn| match &conn.kind {
+            Kind::Bus(bus) => BUS_OVERHEAD + conn.memory() + bus.decoder.allocated(),
+            _ => 0,
+        };
+        self.conns.links().map(memory).sum()
     }
 
     /// The member at the other end of a connection of the bus.

@@ -226,7 +226,7 @@ impl Node {
             })
         };
         let redirected: Vec<(ConnId, String)> =
-            self.conns.iter().filter_map(|conn| Some((conn.id, redirection(conn)?))).collect();
+            self.blocked_clients().filter_map(|conn| Some((conn.id, redirection(conn)?))).collect();
 
         for slot in lost.iter() {
             self.blocking.slots.remove(slot);

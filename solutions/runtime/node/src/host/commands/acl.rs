@@ -60,7 +60,7 @@ fn set_user(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     };
     let all_channels = node.config.acl_opens_channels;
     let known = node.acl.find(name).and_then(|id| node.acl.user(id)).cloned();
-    let mut user = known.unwrap_or_else(|| User::new(all_channels));
+    let mut user = known.clone().unwrap_or_else(|| User::new(all_channels));
     for rule in rules {
         if let Err(error) = user.apply(&rule, all_channels) {
             let rule = String::from_utf8_lossy(&rule).into_owned();
@@ -74,6 +74,14 @@ fn set_user(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     let selectors: Vec<Selector> = node.acl.selectors_of(&user).cloned().collect();
     let id = node.acl.put(name, user);
     conn.encoder().simple("OK");
+
+    let keeps_channels = known.is_none_or(|before| {
+        node.acl.selectors_of(&before).all(|selector| selector.channels_are_within(&selectors))
+    });
+    if keeps_channels || node.listeners.is_empty() {
+        return;
+    }
+
     // Disconnect clients that subscribe to channels they may no longer access.
     let has_forbidden_channel = |other: &Conn| {
         let may_subscribe = |space, name: &[u8]| {
@@ -91,7 +99,9 @@ fn delete_users(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     }
     let gone: Vec<UserId> = args.iter().skip(2).filter_map(|name| node.acl.remove(name)).collect();
     conn.encoder().integer(gone.len() as i64);
-    end_connections(node, conn, |other| gone.contains(&other.user));
+    if !gone.is_empty() {
+        end_connections(node, conn, |other| gone.contains(&other.user));
+    }
 }
 
 /// Closes the matching clients and replicas. The calling client still gets its reply.

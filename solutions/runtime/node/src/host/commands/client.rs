@@ -1,7 +1,5 @@
 //! The `CLIENT` command: inspecting and controlling connections.
 
-use std::collections::BTreeSet;
-
 use core_types::{Args, Millis, Protocol, Reply};
 use keyspace::ErrorReply;
 
@@ -94,11 +92,7 @@ fn list(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
             Err(text) => return conn.encoder().error(&text),
         }
     } else if args.is(2, "id") && args.len() > 3 {
-        let ids: Option<BTreeSet<i64>> = args.iter().skip(3).map(parse_integer).collect();
-        match ids {
-            Some(ids) => Box::new(move |conn| ids.contains(&(conn.client_id as i64))),
-            None => return conn.encoder().error("ERR Invalid client ID"),
-        }
+        return list_by_id(node, conn, args);
     } else {
         return conn.encoder().error(SYNTAX);
     };
@@ -110,6 +104,21 @@ fn list(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
         everybody.map(|(conn, query)| (conn.client_id, describe_with(node, conn, query))).collect();
     lines.sort();
     let text: String = lines.into_iter().map(|(_, line)| line).collect();
+    conn.encoder().verbatim("txt", text.as_bytes());
+}
+
+/// `CLIENT LIST ID id …`: one line for each ID that exists, in the order of the arguments.
+fn list_by_id(node: &Node, conn: &mut Conn, args: Args<'_>) {
+    let mut text = String::new();
+    for id in args.iter().skip(3) {
+        let Some(id) = parse_integer(id) else { return conn.encoder().error("ERR Invalid client ID") };
+        let Ok(id) = u64::try_from(id) else { continue };
+        if id == conn.client_id {
+            text += &describe_with(node, conn, length_of(args));
+        } else if let Some(other) = node.conns.find_client(id) {
+            text += &describe(node, other);
+        }
+    }
     conn.encoder().verbatim("txt", text.as_bytes());
 }
 
@@ -206,12 +215,12 @@ fn kill(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
         Ok(chosen) => chosen,
         Err(text) => return conn.encoder().error(&text),
     };
-    let others: Vec<ConnId> = node
-        .conns
-        .iter()
-        .filter(|other| other.is_client() && chosen.matches(other))
-        .map(|other| other.id)
-        .collect();
+    let candidates: Box<dyn Iterator<Item = &Conn>> = match chosen.id {
+        Some(id) => Box::new(node.conns.find_client(id).into_iter()),
+        None => Box::new(node.conns.iter().filter(|other| other.is_client())),
+    };
+    let others: Vec<ConnId> =
+        candidates.filter(|other| chosen.matches(other)).map(|other| other.id).collect();
     let me = !chosen.skip_me && chosen.matches(conn);
     let killed = others.len() + usize::from(me);
     for id in others {
