@@ -92,8 +92,12 @@ impl Connection {
                     Output::More => return yield_turn(cx),
                 }
             }
-            if self.input_ended || !self.driver.node.borrow().accepts_input(self.id) {
-                self.state.paused.set(true);
+            if self.input_ended {
+                // The task is woken when the node closes the connection, or when the socket is full.
+                return Poll::Pending;
+            }
+            if !self.driver.node.borrow().accepts_input(self.id) {
+                self.driver.paused.borrow_mut().insert(self.id);
                 return Poll::Pending;
             }
             if ready!(self.read(cx))? {

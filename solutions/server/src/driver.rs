@@ -1,6 +1,7 @@
 //! The state that all connections share: the node, the read buffer, and the execution of the node's effects.
 
 use std::cell::{Cell, RefCell};
+use std::collections::BTreeSet;
 use std::future::poll_fn;
 use std::net::SocketAddr;
 use std::rc::Rc;
@@ -39,6 +40,8 @@ pub(crate) struct Driver {
     pub(crate) partitioned: Cell<bool>,
     /// The last value of [`Node::blocks_ended`]. The paused tasks must be woken when it changes.
     blocks_ended: Cell<u64>,
+    /// The connections whose tasks wait for the node to accept their input.
+    pub(crate) paused: RefCell<BTreeSet<ConnId>>,
     writers: Writers<ConnId>,
     timer: Timer,
     /// Notified when the append-only file has data to write.
@@ -60,6 +63,7 @@ impl Driver {
             held: RefCell::default(),
             partitioned: Cell::new(false),
             blocks_ended: Cell::new(0),
+            paused: RefCell::default(),
             writers: Writers::default(),
             timer: Timer::default(),
             flush: Notify::new(),
@@ -95,11 +99,10 @@ impl Driver {
             self.writers.wake();
         }
         if self.blocks_ended.replace(node.blocks_ended()) != node.blocks_ended() {
-            self.connections.each(|_, state| {
-                if state.paused.take() {
-                    state.waker.wake();
-                }
-            });
+            for state in self.paused.take().into_iter().filter_map(|id| self.connections.get(id)) {
+                state.waker.wake();
+            }
+            self.listeners.wake();
         }
         self.timer.want(node.next_deadline());
     }
@@ -173,7 +176,14 @@ impl Driver {
     /// Accepts connections. Runs forever.
     pub(crate) async fn accept_all(self: Rc<Self>) {
         loop {
-            let (kind, accepted) = poll_fn(|cx| self.listeners.poll_accept(cx)).await;
+            let (kind, accepted) = poll_fn(|cx| {
+                if self.node.borrow().accepts_connections() {
+                    self.listeners.poll_accept(cx)
+                } else {
+                    self.listeners.pause(cx)
+                }
+            })
+            .await;
             match accepted {
                 Ok((socket, peer)) => self.accept(socket, peer, kind).wait_if_refused().await,
                 Err(error) => {

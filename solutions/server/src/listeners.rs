@@ -84,6 +84,17 @@ impl Listeners {
         open.retain(|(listener, kind)| *kind == PortKind::Nodes || !matches!(listener, Listener::Tcp(_)));
     }
 
+    /// Leaves new connections in the kernel's backlog, until [`wake`](Self::wake) is called.
+    pub(crate) fn pause<T>(&self, cx: &Context<'_>) -> Poll<T> {
+        self.waker.register(cx.waker());
+        Poll::Pending
+    }
+
+    /// Wakes the accepting task.
+    pub(crate) fn wake(&self) {
+        self.waker.wake();
+    }
+
     /// The next connection on any listener.
     pub(crate) fn poll_accept(&self, cx: &mut Context<'_>) -> Poll<(PortKind, io::Result<(Socket, Peer)>)> {
         self.waker.register(cx.waker());

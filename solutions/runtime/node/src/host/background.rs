@@ -113,7 +113,7 @@ impl Node {
     #[inline]
     pub(crate) fn run_background_work(&mut self) {
         self.background.closed = 0;
-        if self.background.due.is_some_and(|due| due <= self.now) && !self.timers_are_suspended() {
+        if self.background.due.is_some_and(|due| due <= self.now) && !self.is_blocked() {
             self.run_slice();
         }
     }

@@ -4,6 +4,9 @@
 //! `CLUSTER SAVECONFIG`, `DEBUG RELOAD`, `DEBUG LOADAOF`, and an operator's changes to a sentinel. Nothing
 //! else runs until such a command ends, and only then do monitors see it.
 //!
+//! The final save of a [shutdown](super::shutdown) blocks the node in the same way, until it exits or the
+//! save fails.
+//!
 //! `FLUSHALL` needs no result from the disk, so the rest of its transaction runs before the node blocks. Its
 //! file is encoded by then, and the [durability barrier](super::durability_barrier) holds all output from the
 //! `FLUSHALL` on, so no client can tell.
@@ -49,7 +52,7 @@ pub(super) struct BlockedNode {
 
 #[derive(Default)]
 struct Block {
-    /// The client that sent the command; `None` for our master.
+    /// The client that sent the command; `None` for our master, and after a failed final save.
     client: Option<ConnId>,
     /// The node waits for the file of a `FLUSHALL` that has already run.
     is_for_flushall: bool,
@@ -115,14 +118,20 @@ impl BlockedNode {
 }
 
 impl Node {
-    /// True while a command blocks the whole node.
+    /// True while a command or the final save blocks the whole node.
     #[inline]
     pub fn is_blocked(&self) -> bool {
-        self.blocked.block.is_some()
+        self.blocked.block.is_some() || self.persistence.is_exiting()
+    }
+
+    /// Should the driver accept new connections? Not during the final save, when they would only use up the
+    /// file descriptors, and a client beyond `maxclients` would get a reply.
+    pub fn accepts_connections(&self) -> bool {
+        !self.persistence.is_exiting()
     }
 
     /// How often the node has been blocked and has resumed. When this changes, the driver should ask again
-    /// which connections [accept input](Node::accepts_input).
+    /// whether the node accepts [input](Node::accepts_input) and [connections](Node::accepts_connections).
     pub fn blocks_ended(&self) -> u64 {
         self.blocked.ended
     }
@@ -163,6 +172,11 @@ impl Node {
         }
     }
 
+    /// Resumes the node at the end of the current event, because its final save has failed.
+    pub(super) fn unblock_after_final_save(&mut self) {
+        self.blocked.block = Some(Box::new(Block { reply: Some(BytesMut::new()), ..Block::default() }));
+    }
+
     /// Ends the blocking command with `+OK` or an error. The node resumes at the end of the current event.
     pub(super) fn unblock_node(&mut self, result: Result<(), impl Into<ErrorReply>>) {
         let mut reply = BytesMut::new();
@@ -187,7 +201,8 @@ impl Node {
         let client = block.client;
         match client {
             Some(id) => _ = self.with_conn(id, |node, conn| node.resume_client(conn, *block)),
-            None => self.apply_stream(&[]),
+            None if block.is_for_flushall => self.apply_stream(&[]),
+            None => {}
         }
         if !self.is_blocked() {
             self.queue_next_turn(client);

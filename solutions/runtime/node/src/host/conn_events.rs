@@ -68,12 +68,6 @@ impl Node {
                 self.receive_for_migrate(id, data);
                 self.end_event();
             }
-            // Redis reads nothing during its final save. Here, a snapshot would cancel the save, and writes
-            // would be acknowledged but not saved. If the save fails, the replica reconnects.
-            Some(Kind::MasterLink) if self.persistence.is_exiting() => {
-                self.drop_now(id);
-                self.end_event();
-            }
             Some(Kind::MasterLink) => {
                 self.stats.repl_input_bytes += data.len() as u64;
                 self.receive_from_master(data);
@@ -92,8 +86,6 @@ impl Node {
         }
 
         let mut input = std::mem::take(&mut conn.input);
-        // No command may follow the final save. If that save fails, the client is resumed.
-        conn.postponed |= self.persistence.is_exiting();
         if conn.waits() {
             input.pending.extend(data);
         } else if input.pending.is_empty() {

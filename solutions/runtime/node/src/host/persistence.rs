@@ -57,6 +57,7 @@ impl Node {
             Output::Effect(effect) => self.ask(effect),
             Output::ReplaceFile(file, path, bytes) => self.replace_file(file, &path, bytes),
             Output::ExitRefused(clients) => self.cancel_shutdown(clients),
+            Output::FinalSaveFailed => self.unblock_after_final_save(),
             Output::Unblock(result) => self.unblock_node(result),
             Output::FlushallSaveEnded(file) => {
                 self.mark_durable(Change(Record::Flushall, file.0));

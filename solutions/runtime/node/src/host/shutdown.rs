@@ -1,7 +1,13 @@
 //! Shutdown: a signal or `SHUTDOWN`, then the wait for replicas, then the final save.
 //!
 //! Writes are paused so that the replicas can catch up. The wait ends when all replicas have caught up, or
-//! after `shutdown-timeout`.
+//! after `shutdown-timeout`. Until then the node still serves reads, and talks to its peers.
+//!
+//! The final save [blocks the node](super::blocked_node), as it does in Redis. The node answers no client and
+//! no peer, so a master whose save outlasts `cluster-node-timeout` or `down-after-milliseconds` is replaced.
+//! It adds nothing to its replication stream either, because a `PING` or the `DEL` of an expired key would
+//! take the replicas past the file's offset, and the restart would cost a full synchronisation. If the save
+//! fails, the node handles the input that has waited, and goes on.
 //!
 //! As in Redis, a signal only schedules the shutdown, so a command that blocks the node ends first. Further
 //! signals change nothing, except that `SIGINT` then makes the process exit at once, without a save.
@@ -22,6 +28,8 @@ pub(super) struct Shutdown {
     for_replicas: Option<Request>,
     /// `DEBUG PAUSE-CRON` is active, so `signal` stays pending.
     cron_paused: bool,
+    /// That pause has ended, and `signal` has not been looked at since.
+    cron_resumed: bool,
     /// The last signal, until its shutdown fails or is aborted.
     signal: Option<String>,
 }
@@ -70,7 +78,8 @@ impl Node {
     /// Handles `DEBUG PAUSE-CRON`. It only defers signals, which Redis handles in its cron.
     pub(super) fn pause_cron(&mut self, pause: bool) {
         self.process.shutdown.cron_paused = pause;
-        self.handle_signal();
+        // The final save must not begin here, in the middle of the client's pipeline or transaction.
+        self.process.shutdown.cron_resumed = !pause;
     }
 
     /// Starts the shutdown that a signal has scheduled, if it can start now.
@@ -119,8 +128,12 @@ impl Node {
             Some(Request { save, force, clients, deadline: self.now + timeout });
     }
 
-    /// Continues the shutdown if the replicas have caught up or the timeout has passed.
+    /// Continues a shutdown that has waited for the cron, for the replicas, or for its timeout.
     pub(super) fn advance_shutdown(&mut self) {
+        if std::mem::take(&mut self.process.shutdown.cron_resumed) {
+            self.handle_signal();
+        }
+
         let is_over =
             |request: &mut Request| self.now >= request.deadline || !self.replication.has_lagging_replicas();
         if let Some(request) = self.process.shutdown.for_replicas.take_if(is_over) {

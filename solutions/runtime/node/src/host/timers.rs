@@ -41,7 +41,7 @@ impl Node {
     /// Runs the timers that are due. Extra calls are harmless.
     pub fn tick(&mut self, now: Millis) {
         self.now = now;
-        if self.timers_are_suspended() {
+        if self.is_blocked() {
             // All other timers catch up at the first tick afterwards.
             self.advance_job();
             self.close_migrate_sockets(self.migrations.timed_out(now), Ended::TimedOut);
@@ -68,19 +68,15 @@ impl Node {
         self.in_cluster(|context| context.end_election_delay());
         self.end_due_pause();
         self.advance_shutdown();
+        if self.is_blocked() {
+            // The final save has begun.
+            return self.end_event();
+        }
         self.end_waits();
         self.in_replication(|context| context.tick());
         self.bus_tick();
         self.resume_clients();
         self.end_event();
-    }
-
-    /// Periodic work stops for a blocking command, and for the final save. During that save, a `PING` or the
-    /// `DEL` of an expired key could take the replicas past the file's offset, so the restart would cost a
-    /// full synchronisation.
-    #[inline]
-    pub(super) fn timers_are_suspended(&self) -> bool {
-        self.is_blocked() || self.persistence.is_exiting()
     }
 
     /// The tick of a sentinel. It has no data, so there is nothing to expire, save or replicate.
@@ -105,7 +101,7 @@ impl Node {
         if self.job_is_ready() {
             return Some(self.now);
         }
-        if self.timers_are_suspended() {
+        if self.is_blocked() {
             // `rdb-key-save-delay` may hold back a save, so look at it as often as usual.
             let cron = Millis((self.now.0 / CRON.0 + 1) * CRON.0);
             return Some(self.migrations.deadline().map_or(cron, |deadline| deadline.min(cron)));

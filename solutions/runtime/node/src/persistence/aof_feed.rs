@@ -122,11 +122,12 @@ impl Aof {
 impl Context<'_> {
     /// Starts the next write of the append-only file, unless one is in flight, and an fsync if it is due.
     pub(crate) fn pump_aof(&mut self) {
+        let is_exiting = self.persistence.is_exiting();
         let aof = &mut self.persistence.aof;
         let Some(file) = aof.file.filter(|_| aof.may_write()) else { return };
         let policy = self.config.appendfsync;
         let behind = aof.synced < aof.position;
-        let sync = policy == Fsync::Always && behind;
+        let sync = (policy == Fsync::Always || is_exiting) && behind;
         if !aof.buffer.is_empty() || sync {
             let pause = aof.flush_sleep;
             if pause > Millis::ZERO && !aof.buffer.is_empty() {

@@ -33,10 +33,6 @@ impl Persistence {
 impl Context<'_> {
     /// Handles a `FLUSHALL` that has just run.
     pub(crate) fn save_emptied(&mut self) {
-        if self.persistence.is_exiting() {
-            return;
-        }
-
         // A save that is still running would overwrite our file with the old data.
         if self.persistence.writes(Purpose::Save) {
             self.abandon_job();

@@ -43,6 +43,8 @@ pub(crate) enum Output {
     ReplaceFile(FileId, String, Bytes),
     /// The shutdown has failed. These clients have sent `SHUTDOWN`.
     ExitRefused(Vec<ConnId>),
+    /// The final save has failed, so the node goes on.
+    FinalSaveFailed,
     /// The command that blocks the node has ended.
     Unblock(Result<(), &'static str>),
     /// The file that a `FLUSHALL` has written is durable, or has failed.

@@ -168,6 +168,10 @@ impl Context<'_> {
             self.job_event(event);
         } else if !self.flushall_event(file, &event) && !self.replica_rdb_event(file, &event) {
             self.aof_event(file, event);
+            // The fsync of a shutdown may have had to wait for this write.
+            if self.persistence.is_exiting() {
+                self.pump_aof();
+            }
         }
 
         let is_waiting = self.persistence.foreground == Some(ForegroundSave::WaitingForRewrite);
@@ -180,7 +184,7 @@ impl Context<'_> {
     /// second. Returns true if no snapshot was running or scheduled, so the caller may consider starting
     /// another kind.
     pub(crate) fn cron(&mut self) -> bool {
-        if self.persistence.is_loading() || self.persistence.is_exiting() {
+        if self.persistence.is_loading() {
             return false;
         }
         self.aof_cron();

@@ -142,10 +142,11 @@ impl Context<'_> {
         self.persistence.exiting = Some(Exit { clients, force });
         if self.persistence.aof.on {
             self.notice("Calling fsync() on the AOF file.");
-            self.close_aof();
         }
         if save.unwrap_or(!self.config.save.is_empty()) {
             self.notice("Saving the final RDB snapshot before exiting.");
+            // The AOF stays open, because it must go on recording if the save fails.
+            self.pump_aof();
             self.begin_save_job();
             self.step_job();
         } else {
@@ -171,12 +172,11 @@ impl Context<'_> {
         let Some(exit) = self.persistence.exiting.take() else { return };
         if saved.is_err() && !exit.force {
             self.warn("Error trying to save the DB, can't exit.");
-            if self.config.appendonly && !self.persistence.aof.on {
-                self.start_aof();
-            }
+            self.emit(Output::FinalSaveFailed);
             return self.refuse_exit(exit.clients);
         }
         self.persistence.exiting = Some(exit);
+        self.close_aof();
         self.discard_replica_rdb();
         self.emit(Output::ReadyToExit);
     }

@@ -306,7 +306,7 @@ impl Node {
     /// Runs the bus timer, if it is due.
     pub(crate) fn bus_tick(&mut self) {
         let is_due = self.cluster.as_ref().is_some_and(|cluster| cluster.is_tick_due(self.now));
-        if !is_due || self.persistence.is_exiting() {
+        if !is_due {
             return;
         }
         if !self.persistence.is_loading() {

@@ -3,6 +3,7 @@
 mod blocking_saves;
 mod corruption;
 mod expiries;
+mod final_save;
 mod flushall;
 mod other_versions;
 mod rewrites;
