@@ -19,7 +19,8 @@ use crate::layers::wire::{CommandDecoder, Limits};
 
 use crate::propagated::{self, Action, ApplyError, Write, skip_warning};
 
-/// Strings may have any length, because `proto-max-bulk-len` may have been higher when they were written.
+/// A complete string may have any length, because `proto-max-bulk-len` may have been higher when it was
+/// written. [`aof_tail`] checks the length of an incomplete one.
 const LIMITS: Limits = Limits { bulk: i64::MAX / 2, ..Limits::DEFAULT };
 
 /// The replay state for a part that holds commands, possibly after an RDB preamble.
@@ -82,7 +83,7 @@ impl Context<'_> {
                         length
                     }
                     Ok(None) => break,
-                    Err(_) if aof_tail::check(rest) == Err(Damage::LineEnd) => {
+                    Err(_) if aof_tail::check(rest, self.config) == Err(Damage::LineEnd) => {
                         return Err(LoadError::LineEnd { at });
                     }
                     Err(error) => return Err(malformed(error.to_string())),
@@ -206,9 +207,19 @@ impl Context<'_> {
             return Ok(());
         }
         let at = commands.read;
-        aof_tail::check(pending).map_err(|damage| match damage {
+        aof_tail::check(pending, self.config).map_err(|damage| match damage {
             Damage::LineEnd => LoadError::LineEnd { at },
             Damage::Syntax => LoadError::Format { why: "the file ends with a malformed command".into(), at },
+            Damage::Count(count) => LoadError::Oversized {
+                what: format!("{count} arguments"),
+                limit: "client-query-buffer-limit",
+                at,
+            },
+            Damage::Length(length) => LoadError::Oversized {
+                what: format!("an argument of {length} bytes"),
+                limit: "proto-max-bulk-len",
+                at,
+            },
         })?;
 
         // An incomplete annotation loses no data. Remove it, or the next appended command would become part

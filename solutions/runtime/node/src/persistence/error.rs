@@ -21,6 +21,12 @@ pub(super) enum LoadError {
     LineEnd {
         at: u64,
     },
+    /// The command at byte `at` is incomplete, and announces `what`, which the directive `limit` rules out.
+    Oversized {
+        what: String,
+        limit: &'static str,
+        at: u64,
+    },
     /// The command at byte `at` cannot be applied.
     Apply {
         error: ApplyError,
@@ -64,6 +70,12 @@ impl LoadError {
                 "Bad file format reading the append only file {name}: a line does not end with CR LF, in the \
                  command at byte {at}. Git or an editor may have converted the line ends. Restore the \
                  original file, or make a backup and convert them back"
+            ),
+            LoadError::Oversized { what, limit, at } => format!(
+                "Bad file format reading the append only file {name}: the command at byte {at} announces \
+                 {what}, which is more than the file holds and than '{limit}' allows. Restore the file, \
+                 or make a backup and correct that number. If the server ran with a higher limit and \
+                 crashed during this write, start it with that limit"
             ),
             LoadError::Apply { error, at } => explain(error, name, *at),
             LoadError::DatabaseInCluster(db) => format!(

@@ -22,6 +22,9 @@
 //!   replica that has missed only the `FLUSHALL` continues, and keeps the deleted keys.
 //! - If the AOF's manifest is lost, new parts get higher numbers than the old ones. Redis reuses their names.
 //! - A torn last command is truncated however many zeros follow it. Redis accepts only some such files.
+//! - An incomplete command counts as damage, and not as a torn write, if it announces more than
+//!   `proto-max-bulk-len` or `client-query-buffer-limit` allow, and more than their defaults. Redis truncates
+//!   the file there, unless it fails to allocate that much memory.
 //! - Clients are accepted once loading is complete, or has found data and has lasted 100 ms. Redis accepts
 //!   them after the first 2 MB of a snapshot. So neither answers `LOADING` if there is nothing to load.
 

@@ -1,6 +1,7 @@
 //! Loading removes what a crash has left unfinished, and destroys nothing else.
 
 use core_types::Rng;
+use node::config::Config;
 
 use super::{BASE, INCREMENT, MANIFEST, append_only, command, fatal_error};
 use crate::harness::{Disk, Operation, Process};
@@ -8,17 +9,19 @@ use crate::harness::{Disk, Operation, Process};
 const LISTS_BASE: &str = "file appendonly.aof.1.base.rdb seq 1 type b\n";
 const LISTS_INCREMENT: &str = "file appendonly.aof.1.incr.aof seq 1 type i\n";
 
-fn with_increment(text: &str) -> Disk {
-    Disk::with(&[(MANIFEST, LISTS_INCREMENT.as_bytes()), (INCREMENT, text.as_bytes())])
+fn with_increment(text: impl AsRef<[u8]>) -> Disk {
+    Disk::with(&[(MANIFEST, LISTS_INCREMENT.as_bytes()), (INCREMENT, text.as_ref())])
 }
 
 /// Asserts that `text` is refused as an increment, a base and a single-file AOF, and that no file changes.
-fn assert_refused(text: &str, cause: &str) {
+fn assert_refused(text: &(impl AsRef<[u8]> + ?Sized), cause: &str) {
+    let bytes = text.as_ref();
+    let text = String::from_utf8_lossy(bytes);
     let both = [LISTS_BASE, LISTS_INCREMENT].concat();
     for disk in [
-        with_increment(text),
-        Disk::with(&[(MANIFEST, both.as_bytes()), (BASE, text.as_bytes()), (INCREMENT, b"")]),
-        Disk::with(&[("appendonly.aof", text.as_bytes())]),
+        with_increment(bytes),
+        Disk::with(&[(MANIFEST, both.as_bytes()), (BASE, bytes), (INCREMENT, b"")]),
+        Disk::with(&[("appendonly.aof", bytes)]),
     ] {
         let process = Process::start(append_only(), disk.clone());
         assert!(fatal_error(&process).contains(cause), "{text:?}: {:#?}", process.log);
@@ -56,6 +59,59 @@ fn zeros_that_do_not_end_a_torn_command_are_refused_and_left_unchanged() {
     assert_refused(&format!("{set}\0\0"), "at byte 27");
     for cut in 0..set.len() {
         assert_refused(&[&set, &set[..cut], &"\0".repeat(set.len() - cut), &set].concat(), "at byte 27");
+    }
+}
+
+/// The RDB file of an empty node.
+fn empty_snapshot() -> Vec<u8> {
+    let mut process = Process::with("");
+    process.call_on_new_conn("SAVE");
+    process.disk.files["dump.rdb"].clone()
+}
+
+#[test]
+fn a_length_that_no_write_can_have_is_refused_and_left_unchanged() {
+    let set = command(&["SET", "a", "1"]);
+    let damaged = [
+        (set.replace("$1\r\n1", "$1999999999993\r\n1") + &set, "proto-max-bulk-len"),
+        (set.replace("$3", "$536870913") + &set, "proto-max-bulk-len"),
+        ("*3\r\n$1999999999993".into(), "proto-max-bulk-len"),
+        (set.replace("*3", "*2000000003"), "client-query-buffer-limit"),
+        ("*1999999999993".into(), "client-query-buffer-limit"),
+        (set.replace("*3", "*2000000003") + &set, "Bad file format"),
+    ];
+    for before in [Vec::new(), set.clone().into(), command(&["MULTI"]).into(), empty_snapshot()] {
+        for (rest, cause) in &damaged {
+            assert_refused(&[&before, rest.as_bytes()].concat(), cause);
+        }
+    }
+}
+
+#[test]
+fn an_impossible_length_in_a_preamble_is_refused_and_left_unchanged() {
+    let huge = [&[0x81], &1_999_999_999_993_u64.to_be_bytes()[..]].concat();
+    // A string, a compressed string, a set, a hash, a sorted set, a list, and the size of a database.
+    let starts: [&[u8]; 7] =
+        [b"\x00\x01k", b"\x00\x01k\xc3\x02", b"\x02\x01k", b"\x04\x01k", b"\x05\x01k", b"\x12\x01k", b"\xfb"];
+    for start in starts {
+        let set = command(&["SET", "a", "1"]);
+        assert_refused(&[b"REDIS0010", start, &huge, set.as_bytes()].concat(), "Fatal error loading the DB");
+    }
+}
+
+#[test]
+fn a_torn_command_within_the_default_or_the_configured_limits_is_truncated() {
+    let set = command(&["SET", "a", "1"]);
+    for (limits, torn) in [
+        ("proto-max-bulk-len 1mb", "*3\r\n$3\r\nSET\r\n$1\r\nb\r\n$536870912\r\nxx"),
+        ("proto-max-bulk-len 2gb", "*3\r\n$3\r\nSET\r\n$1\r\nb\r\n$2000000000\r\nxx"),
+        ("client-query-buffer-limit 1mb", "*100000000\r\n$3\r\nDEL\r\n"),
+        ("client-query-buffer-limit 3gb", "*400000000\r\n$3\r\nDEL\r\n"),
+    ] {
+        let config = Config::from_text(&format!("appendonly yes\n{limits}")).expect(limits);
+        let process = Process::start(config, with_increment(set.clone() + torn));
+        assert_eq!(process.exit, None, "{limits}: {:#?}", process.log);
+        assert_eq!(process.disk.text(INCREMENT), set, "{limits}");
     }
 }
 
