@@ -55,6 +55,7 @@
 //!   only if both sides support it.
 //! - **Light headers.** Valkey's nodes send one another shorter packets, and full ones to `ha-server`.
 
+mod blocked_clients;
 mod cluster;
 mod configs;
 mod files;

@@ -9,6 +9,8 @@
 //! # Differences from Redis
 //!
 //! - `ACL DRYRUN` and `ACL LOG` cover the `SORT` options that read keys which the command does not name.
+//! - A blocked command is checked again when its key is ready, as in Redis 7.4 and Valkey. Redis 7.0 serves
+//!   it even if its user has lost the permission meanwhile.
 //! - `requirepass` protects `default` even if an ACL file omits that user. Redis then accepts every client.
 //! - `CONFIG REWRITE` writes no `user default` line if the `requirepass` of the next start describes that
 //!   user fully. Redis writes one, and at the next start it overrides a `requirepass` that you have edited in

@@ -214,7 +214,11 @@ impl Node {
         let begin = conn.out.len();
         let tried = fits.then(|| self.config.commands.resolve(attempt.as_args(), false).ok()).flatten();
         if let Some(call) = tried {
-            self.run_unmonitored(conn, call, attempt.as_args(), true);
+            // The user's permissions may have changed while the client was blocked.
+            match self.authorize(conn, call, args) {
+                Ok(()) => self.run_unmonitored(conn, call, attempt.as_args(), true),
+                Err(text) => self.refuse(conn, args, &text),
+            }
         }
         if tried.is_none() || conn.blocked.is_some() {
             // Still blocked. The client keeps its position in all queues, and its deadline.

@@ -166,7 +166,7 @@ impl Node {
     }
 
     /// Rejects a command before it runs. An open transaction will then fail at `EXEC`.
-    fn refuse(&mut self, conn: &mut Conn, args: Args<'_>, text: &str) {
+    pub(super) fn refuse(&mut self, conn: &mut Conn, args: Args<'_>, text: &str) {
         let is_sentinel = self.sentinel.is_some();
         let called = self.config.commands.find(args, is_sentinel).ok();
         if let Some(call) = called {

@@ -1,6 +1,7 @@
 //! The node as its driver sees it: bytes, time and files go in, effects come out. [`harness`] is that driver.
 
 mod background;
+mod blocked_permissions;
 mod bus;
 mod clients;
 mod cluster;
