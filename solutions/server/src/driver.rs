@@ -8,6 +8,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use core_types::{Endpoint, LogLevel, Millis};
+use node::config::Mode;
 use node::{ConnId, Effect, Node, Peer};
 use socket2::{SockRef, TcpKeepalive};
 use tokio::net::TcpStream;
@@ -290,6 +291,10 @@ impl Driver {
             let deadline = self.node.borrow().next_deadline();
             if !self.timer.wait(deadline).await {
                 continue;
+            }
+            // After a stall, a sentinel must enter TILT mode before it acts on the replies that have waited.
+            if self.node.borrow().config().mode() != Mode::Sentinel {
+                self.connections.read_after_stall(deadline).await;
             }
             self.event(|node, now| node.tick(now));
             releaser.release_unused(clock::now(), used_memory());

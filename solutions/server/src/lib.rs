@@ -32,6 +32,8 @@
 //!   `set-proc-title` says. It shows none of `ha-cli`'s if they include `-a` or `-u`, whereas `redis-cli`
 //!   leaves the password there. Both work only on Linux and macOS, and only once the program has started.
 //! - After `QUIT`, a client that reads none of its remaining replies for a minute is closed. Redis waits.
+//! - After `SIGSTOP` and `SIGCONT`, a node reads its sockets before it checks its timeouts. Redis runs its
+//!   timers first, so it may close a few clients, or a replication link, whose input is waiting.
 //! - A signal waits for the end of `DEBUG SLEEP`. In Redis, it ends the sleep.
 //! - `INFO` shows 0 as the CPU time of the main thread outside of Linux, and as all CPU times on Windows.
 //! - With `HA_EXIT_WITH_PARENT=1`, the process exits at the end of standard input. A program that starts

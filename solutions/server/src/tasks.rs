@@ -20,6 +20,12 @@ use crate::socket::{Reader, Socket, Writer};
 /// The size of the shared read buffer, in bytes. It limits a single read.
 const SCRATCH: usize = 64 * 1024;
 
+/// A timer that is this late means that the process has stalled.
+const STALL: Millis = Millis(50);
+
+/// The number of ready sockets that tokio takes from the operating system at a time.
+const EVENTS_PER_POLL: usize = 1024;
+
 /// Creates the read buffer. A task passes its contents to the state machine before it yields.
 pub(crate) fn scratch() -> RefCell<Box<[u8]>> {
     RefCell::new(vec![0; SCRATCH].into_boxed_slice())
@@ -169,6 +175,20 @@ impl<N: Id> Connections<N> {
             && slot.as_ref().is_some_and(|(known, _)| *known == id)
         {
             *slot = None;
+        }
+    }
+
+    /// If `deadline` has long passed, lets each connection read the input that has arrived meanwhile.
+    /// Otherwise the next tick would take the process's own stall for the silence of its peers, and time
+    /// them out.
+    pub(crate) async fn read_after_stall(&self, deadline: Option<Millis>) {
+        if deadline.is_none_or(|deadline| clock::now().since(deadline) < STALL) {
+            return;
+        }
+        // Each yield polls the sockets once. After `SIGCONT`, one poll is interrupted and reports none.
+        let polls = 1 + self.0.borrow().len().div_ceil(EVENTS_PER_POLL);
+        for _ in 0..polls {
+            tokio::task::yield_now().await;
         }
     }
 

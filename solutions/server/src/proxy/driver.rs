@@ -123,6 +123,7 @@ impl Driver {
         loop {
             let deadline = self.proxy.borrow().next_deadline();
             if self.timer.wait(deadline).await {
+                self.connections.read_after_stall(deadline).await;
                 self.event(|proxy, now| proxy.tick(now));
             }
         }

@@ -231,6 +231,34 @@ fn the_idle_timeout_exempts_blocked_clients_subscribers_and_monitors() {
     }
 }
 
+/// Redis checks five clients in each tick, and it reads its sockets after the first tick.
+#[cfg(unix)]
+#[test]
+fn clients_whose_commands_wait_for_a_stopped_server_are_not_idle() {
+    use system::Kind;
+    use system::timeout::signal;
+
+    let clock = Server::start(Kind::Ours, &[]);
+    let servers: Vec<Server> = both().into_iter().map(|kind| Server::start(kind, &[])).collect();
+    let mut stopped = Vec::new();
+    for server in &servers {
+        let mut clients: Vec<Client> = (0..20).map(|_| server.client()).collect();
+        clients.iter_mut().for_each(|client| client.ok("CONFIG SET timeout 2"));
+        signal(server.pid(), "-STOP");
+        clients.iter_mut().for_each(|client| client.send(b"PING\r\n").expect("the socket has room"));
+        stopped.push((server, clients));
+    }
+
+    // Redis counts whole seconds, so this is the first moment at which its clients have surely timed out.
+    clock.run("BLPOP nothing 3");
+    for (server, mut clients) in stopped {
+        signal(server.pid(), "-CONT");
+        let closed = clients.iter_mut().filter_map(|client| client.next_reply().err()).count();
+        let limit = if server.kind() == Kind::Ours { 0 } else { 5 };
+        assert!(closed <= limit, "{:?} has closed {closed} clients", server.kind());
+    }
+}
+
 /// The keep-alive timer of the server's socket in seconds, from `/proc/net/tcp`. `None` if it is not running.
 #[cfg(target_os = "linux")]
 fn keepalive_of(client: &Client, server: &Server) -> Option<u64> {

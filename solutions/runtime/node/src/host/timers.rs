@@ -81,13 +81,15 @@ impl Node {
 
     /// The tick of a sentinel. It has no data, so there is nothing to expire, save or replicate.
     fn tick_as_sentinel(&mut self) {
+        // After a stall, a sentinel ticks before it reads, so its clients only seem to be idle.
+        let has_stalled = self.now.since(self.timers.cron) > CRON;
         let (cron, second) = self.timers.take_due(self.now);
         if cron {
             self.update_oom_score();
             self.stats.sample(self.now);
             self.resource_usage.sample_memory();
         }
-        if second {
+        if second && !has_stalled {
             self.clients_cron();
         }
         self.end_due_pause();

@@ -3,7 +3,7 @@
 use core_types::Millis;
 use node::ConnId;
 
-use crate::harness::Process;
+use crate::harness::{Network, Process};
 
 const CONFIG: &str = "timeout 3";
 
@@ -107,6 +107,18 @@ fn an_idle_client_loses_the_replies_that_it_has_not_read() {
     process.node.tick(process.now + Millis(LONG));
     assert_eq!(process.node.pending(client), b"");
     assert!(process.closed(client));
+}
+
+#[test]
+fn a_sentinel_reads_the_commands_that_arrived_during_a_stall() {
+    let mut net = Network::default();
+    net.start_sentinel(26379, CONFIG);
+    let process = net.process(26379);
+    let client = process.client();
+    process.now += Millis(LONG);
+    process.node.tick(process.now);
+    assert_eq!(process.call(client, "PING"), "+PONG\r\n");
+    assert_timeout_starts_now(process, client);
 }
 
 #[test]
