@@ -5,7 +5,8 @@
 
 use std::fs;
 
-use system::{Kind, Server, wait};
+use system::reply::ok;
+use system::{Kind, Server, both, wait};
 
 use crate::full_disk::FILES;
 
@@ -105,5 +106,25 @@ fn a_file_that_cannot_be_opened_is_named_with_its_folder_at_startup() {
     ] {
         let server = Server::launch(Kind::Ours, None, &[directive, "missing/file"]);
         wait_for_error(&server, text, "missing/file");
+    }
+}
+
+#[test]
+fn old_and_new_clients_are_served_only_after_a_final_save_has_failed() {
+    for kind in both() {
+        let server = Server::start(kind, &["--rdb-key-save-delay", "5000"]);
+        server.ok("DEBUG POPULATE 100");
+        replace_with_folder(&server, "dump.rdb");
+        let old = server.client();
+        let mut operator = server.client();
+        operator.send(b"SHUTDOWN SAVE\r\n").expect("the server reads");
+        server.wait_for_log("Saving the final RDB snapshot");
+
+        // The value needs more than the one read that a connection gets during the save.
+        for mut client in [old, server.client()] {
+            assert_eq!(client.set("key", &[b'x'; 200_000]), ok(), "{kind:?}");
+            assert!(server.log().contains("Errors trying to shut down"), "{kind:?}");
+        }
+        assert!(operator.read_line().starts_with(b"-ERR Errors trying to SHUTDOWN"), "{kind:?}");
     }
 }
