@@ -82,6 +82,27 @@ fn a_killed_server_is_ejected_until_it_restarts() {
     assert!(proxy.log().contains("is in service again"), "{}", proxy.log());
 }
 
+#[cfg(unix)]
+#[test]
+fn a_reply_that_arrives_while_the_proxy_is_stopped_does_not_time_out() {
+    use system::timeout::signal;
+
+    let clock = Server::start(Kind::Ours, &[]);
+    let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("a free port");
+    let port = listener.local_addr().expect("an address").port();
+    let proxy = Proxy::start(ProxyKind::Ours, &[("timeout", "2000")], &[port]);
+    let mut client = proxy.client();
+    client.send_command(&["GET", "key"]).expect("the proxy reads");
+    let mut server = Client::over(listener.accept().expect("the proxy connects").0).expect("a connection");
+    assert_eq!(server.next_command().as_deref(), Some("GET key"));
+
+    signal(proxy.pid(), "-STOP");
+    server.send(b"$5\r\nvalue\r\n").expect("the socket has room");
+    clock.run("BLPOP nothing 2.2");
+    signal(proxy.pid(), "-CONT");
+    assert_eq!(client.next_reply().expect("a reply"), bulk("value"));
+}
+
 #[test]
 fn a_large_value_round_trips_through_the_proxy() {
     let servers = servers(1);

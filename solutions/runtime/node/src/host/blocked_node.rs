@@ -284,7 +284,11 @@ impl Node {
                 }
                 Event::SyncFileDone => self.in_replication(|context| context.start_stream()),
                 Event::Tick => {
-                    self.tick(now);
+                    // After a stall, the sockets hold input that the timeouts must not overtake. The driver's
+                    // own tick follows when it has read them.
+                    if !self.timers.note_tick(now) {
+                        self.tick(now);
+                    }
                     // The driver cannot end the turn if the next event blocks the node again.
                     self.end_turn(now);
                 }

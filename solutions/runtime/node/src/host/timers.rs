@@ -9,22 +9,31 @@ use crate::migrate::Ended;
 const CRON: Millis = Millis(100);
 const SECOND: Millis = Millis(1000);
 
+/// A longer gap between two ticks means that the process has stalled.
+const STALL: Millis = Millis(2 * CRON.0);
+
 /// The next deadlines of the periodic timers.
 pub(super) struct Timers {
     cron: Millis,
     second: Millis,
+    last_tick: Millis,
 }
 
 impl Timers {
     pub(super) fn new(now: Millis) -> Timers {
-        Timers { cron: now + CRON, second: now + SECOND }
+        Timers { cron: now + CRON, second: now + SECOND, last_tick: now }
+    }
+
+    /// Records a tick, and returns whether it is the first one after a stall.
+    pub(super) fn note_tick(&mut self, now: Millis) -> bool {
+        now.since(std::mem::replace(&mut self.last_tick, now)) > STALL
     }
 
     /// Returns whether the [`CRON`] timer and the [`SECOND`] timer are due, and restarts those that are.
     fn take_due(&mut self, now: Millis) -> (bool, bool) {
         // If the clock jumped back, reset the timers instead of waiting for the clock to catch up.
         if now + CRON < self.cron {
-            *self = Timers { cron: now, second: now };
+            *self = Timers { cron: now, second: now, last_tick: now };
         }
         let due = (now >= self.cron, now >= self.second);
         if due.0 {
@@ -41,6 +50,7 @@ impl Node {
     /// Runs the timers that are due. Extra calls are harmless.
     pub fn tick(&mut self, now: Millis) {
         self.now = now;
+        let has_stalled = self.timers.note_tick(now);
         if self.is_blocked() {
             // All other timers catch up at the first tick afterwards.
             self.advance_job();
@@ -48,7 +58,7 @@ impl Node {
             return self.end_event();
         }
         if self.is_sentinel() {
-            return self.tick_as_sentinel();
+            return self.tick_as_sentinel(has_stalled);
         }
         let (cron, second) = self.timers.take_due(self.now);
         if cron {
@@ -80,15 +90,14 @@ impl Node {
     }
 
     /// The tick of a sentinel. It has no data, so there is nothing to expire, save or replicate.
-    fn tick_as_sentinel(&mut self) {
-        // After a stall, a sentinel ticks before it reads, so its clients only seem to be idle.
-        let has_stalled = self.now.since(self.timers.cron) > CRON;
+    fn tick_as_sentinel(&mut self, has_stalled: bool) {
         let (cron, second) = self.timers.take_due(self.now);
         if cron {
             self.update_oom_score();
             self.stats.sample(self.now);
             self.resource_usage.sample_memory();
         }
+        // After a stall, a sentinel ticks before it reads, so its clients only seem to be idle.
         if second && !has_stalled {
             self.clients_cron();
         }

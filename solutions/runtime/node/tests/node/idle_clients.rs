@@ -122,6 +122,20 @@ fn a_sentinel_reads_the_commands_that_arrived_during_a_stall() {
 }
 
 #[test]
+fn the_end_of_a_blocking_command_does_not_overtake_the_input_of_a_stall() {
+    let (mut process, client) = Process::with_client(CONFIG);
+    process.stop_disk();
+    let operator = process.client();
+    process.call(operator, "SAVE");
+    process.now += Millis(LONG);
+    while process.node.is_blocked() {
+        process.run_disk_op(0);
+    }
+    assert_eq!(process.call(client, "PING"), "+PONG\r\n");
+    assert_timeout_starts_now(&mut process, client);
+}
+
+#[test]
 fn the_idle_field_counts_from_the_last_byte_in_either_direction() {
     let (mut process, subscriber) = Process::with_client("");
     process.call(subscriber, "SUBSCRIBE news");
