@@ -96,6 +96,8 @@ fn a_reply_that_arrives_while_the_proxy_is_stopped_does_not_time_out() {
     let mut server = Client::over(listener.accept().expect("the proxy connects").0).expect("a connection");
     assert_eq!(server.next_command().as_deref(), Some("GET key"));
 
+    // The order of timer and input is in doubt only if the signal interrupts the wait for sockets.
+    clock.run("BLPOP nothing 0.1");
     signal(proxy.pid(), "-STOP");
     server.send(b"$5\r\nvalue\r\n").expect("the socket has room");
     clock.run("BLPOP nothing 2.2");
