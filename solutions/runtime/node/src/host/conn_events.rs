@@ -15,7 +15,7 @@ impl Node {
         self.stats.connections_received += 1;
         // Bus links count too, as in Redis, because `maxclients` keeps files free for snapshots.
         let full = self.conns.len() >= self.config.maxclients;
-        let id = self.conns.open(peer.addr, peer.local_addr, now);
+        let id = self.conns.open(Kind::Client, peer.addr, peer.local_addr, now);
         let refusal = if full && self.cluster.is_some() {
             Some("-ERR max number of clients + cluster connections reached\r\n")
         } else if full {
@@ -68,12 +68,6 @@ impl Node {
                 self.receive_for_migrate(id, data);
                 self.end_event();
             }
-            // Redis reads nothing during its final save. Here, a snapshot would cancel the save, and writes
-            // would be acknowledged but not saved. If the save fails, the replica reconnects.
-            Some(Kind::MasterLink) if self.persistence.is_exiting() => {
-                self.drop_now(id);
-                self.end_event();
-            }
             Some(Kind::MasterLink) => {
                 self.stats.repl_input_bytes += data.len() as u64;
                 self.receive_from_master(data);
@@ -92,8 +86,6 @@ impl Node {
         }
 
         let mut input = std::mem::take(&mut conn.input);
-        // No command may follow the final save. If that save fails, the client is resumed.
-        conn.postponed |= self.persistence.is_exiting();
         if conn.waits() {
             input.pending.extend(data);
         } else if input.pending.is_empty() {
@@ -170,7 +162,7 @@ impl Node {
         if error == ConnectError::UnknownHost {
             self.sentinel_link_unresolved(id);
         }
-        let conn = self.forget_conn(id);
+        let conn = self.conns.remove(id);
         self.link_lost(id, Some(why));
         if let Some(conn) = conn {
             self.sentinel_link_lost(&conn, why);
@@ -192,7 +184,7 @@ impl Node {
             return self.defer(Event::Closed(id));
         }
         self.drain_master_link(id);
-        let Some(mut conn) = self.forget_conn(id) else { return };
+        let Some(mut conn) = self.conns.remove(id) else { return };
         if !conn.closing {
             self.detach(&mut conn);
         }

@@ -1,32 +1,39 @@
 //! The node's timers and periodic work.
 
-use core_types::{LogLevel, Millis};
+use core_types::Millis;
 
-use crate::effect::ConnId;
 use crate::host::Node;
-use crate::host::conn::{Conn, Kind};
 use crate::migrate::Ended;
 
 /// The interval for active expiry and for starting snapshots: ten times a second, Redis's default `hz`.
 const CRON: Millis = Millis(100);
 const SECOND: Millis = Millis(1000);
 
+/// A longer gap between two ticks means that the process has stalled.
+const STALL: Millis = Millis(2 * CRON.0);
+
 /// The next deadlines of the periodic timers.
 pub(super) struct Timers {
     cron: Millis,
     second: Millis,
+    last_tick: Millis,
 }
 
 impl Timers {
     pub(super) fn new(now: Millis) -> Timers {
-        Timers { cron: now + CRON, second: now + SECOND }
+        Timers { cron: now + CRON, second: now + SECOND, last_tick: now }
+    }
+
+    /// Records a tick, and returns whether it is the first one after a stall.
+    pub(super) fn note_tick(&mut self, now: Millis) -> bool {
+        now.since(std::mem::replace(&mut self.last_tick, now)) > STALL
     }
 
     /// Returns whether the [`CRON`] timer and the [`SECOND`] timer are due, and restarts those that are.
     fn take_due(&mut self, now: Millis) -> (bool, bool) {
         // If the clock jumped back, reset the timers instead of waiting for the clock to catch up.
         if now + CRON < self.cron {
-            *self = Timers { cron: now, second: now };
+            *self = Timers { cron: now, second: now, last_tick: now };
         }
         let due = (now >= self.cron, now >= self.second);
         if due.0 {
@@ -43,14 +50,15 @@ impl Node {
     /// Runs the timers that are due. Extra calls are harmless.
     pub fn tick(&mut self, now: Millis) {
         self.now = now;
-        if self.timers_are_suspended() {
+        let has_stalled = self.timers.note_tick(now);
+        if self.is_blocked() {
             // All other timers catch up at the first tick afterwards.
             self.advance_job();
             self.close_migrate_sockets(self.migrations.timed_out(now), Ended::TimedOut);
             return self.end_event();
         }
         if self.is_sentinel() {
-            return self.tick_as_sentinel();
+            return self.tick_as_sentinel(has_stalled);
         }
         let (cron, second) = self.timers.take_due(self.now);
         if cron {
@@ -64,13 +72,16 @@ impl Node {
         }
         if second {
             self.in_replication(|context| context.cron());
-            self.close_idle_clients();
-            self.check_all_outputs();
+            self.clients_cron();
         }
         self.advance_job();
         self.in_cluster(|context| context.end_election_delay());
         self.end_due_pause();
         self.advance_shutdown();
+        if self.is_blocked() {
+            // The final save has begun.
+            return self.end_event();
+        }
         self.end_waits();
         self.in_replication(|context| context.tick());
         self.bus_tick();
@@ -78,25 +89,17 @@ impl Node {
         self.end_event();
     }
 
-    /// Periodic work stops for a blocking command, and for the final save. During that save, a `PING` or the
-    /// `DEL` of an expired key could take the replicas past the file's offset, so the restart would cost a
-    /// full synchronisation.
-    #[inline]
-    pub(super) fn timers_are_suspended(&self) -> bool {
-        self.is_blocked() || self.persistence.is_exiting()
-    }
-
     /// The tick of a sentinel. It has no data, so there is nothing to expire, save or replicate.
-    fn tick_as_sentinel(&mut self) {
+    fn tick_as_sentinel(&mut self, has_stalled: bool) {
         let (cron, second) = self.timers.take_due(self.now);
         if cron {
             self.update_oom_score();
             self.stats.sample(self.now);
             self.resource_usage.sample_memory();
         }
-        if second {
-            self.close_idle_clients();
-            self.check_all_outputs();
+        // After a stall, a sentinel ticks before it reads, so its clients only seem to be idle.
+        if second && !has_stalled {
+            self.clients_cron();
         }
         self.end_due_pause();
         self.sentinel_tick();
@@ -109,7 +112,7 @@ impl Node {
         if self.job_is_ready() {
             return Some(self.now);
         }
-        if self.timers_are_suspended() {
+        if self.is_blocked() {
             // `rdb-key-save-delay` may hold back a save, so look at it as often as usual.
             let cron = Millis((self.now.0 / CRON.0 + 1) * CRON.0);
             return Some(self.migrations.deadline().map_or(cron, |deadline| deadline.min(cron)));
@@ -125,36 +128,5 @@ impl Node {
             self.background.deadline(),
         ];
         Some(deadlines.into_iter().flatten().fold(self.timers.cron.min(self.timers.second), Millis::min))
-    }
-
-    /// Closes the clients that have been idle for longer than `timeout` (Redis's `clientsCronHandleTimeout`).
-    fn close_idle_clients(&mut self) {
-        if self.config.timeout == Millis::ZERO {
-            return;
-        }
-
-        let timed_out: Vec<ConnId> =
-            self.conns.iter().filter(|conn| self.has_timed_out(conn)).map(|conn| conn.id).collect();
-        for id in timed_out {
-            self.log(LogLevel::Verbose, "Closing idle client");
-            // If output is pending, the client has stopped reading, so there is no point in waiting for it.
-            self.drop_now(id);
-        }
-    }
-
-    fn has_timed_out(&self, conn: &Conn) -> bool {
-        // Links to other servers have their own timeouts, such as `repl-timeout`.
-        if !matches!(conn.kind, Kind::Client) || conn.closing {
-            return false;
-        }
-
-        // These clients are expected to be silent, because it is the node's turn to send.
-        let only_listens = conn.is_monitor || !conn.subscriptions.is_empty();
-        let awaits_reply = conn.waits() || self.holds_back(conn.id);
-        if only_listens || awaits_reply {
-            return false;
-        }
-
-        self.now.since(conn.last_interaction) > self.config.timeout
     }
 }

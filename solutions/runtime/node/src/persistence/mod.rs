@@ -22,6 +22,9 @@
 //!   replica that has missed only the `FLUSHALL` continues, and keeps the deleted keys.
 //! - If the AOF's manifest is lost, new parts get higher numbers than the old ones. Redis reuses their names.
 //! - A torn last command is truncated however many zeros follow it. Redis accepts only some such files.
+//! - An incomplete command counts as damage, and not as a torn write, if it announces more than
+//!   `proto-max-bulk-len` or `client-query-buffer-limit` allow, and more than their defaults. Redis truncates
+//!   the file there, unless it fails to allocate that much memory.
 //! - Clients are accepted once loading is complete, or has found data and has lasted 100 ms. Redis accepts
 //!   them after the first 2 MB of a snapshot. So neither answers `LOADING` if there is nothing to load.
 
@@ -168,6 +171,10 @@ impl Context<'_> {
             self.job_event(event);
         } else if !self.flushall_event(file, &event) && !self.replica_rdb_event(file, &event) {
             self.aof_event(file, event);
+            // The fsync of a shutdown may have had to wait for this write.
+            if self.persistence.is_exiting() {
+                self.pump_aof();
+            }
         }
 
         let is_waiting = self.persistence.foreground == Some(ForegroundSave::WaitingForRewrite);
@@ -180,7 +187,7 @@ impl Context<'_> {
     /// second. Returns true if no snapshot was running or scheduled, so the caller may consider starting
     /// another kind.
     pub(crate) fn cron(&mut self) -> bool {
-        if self.persistence.is_loading() || self.persistence.is_exiting() {
+        if self.persistence.is_loading() {
             return false;
         }
         self.aof_cron();

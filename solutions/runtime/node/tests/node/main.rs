@@ -1,6 +1,7 @@
 //! The node as its driver sees it: bytes, time and files go in, effects come out. [`harness`] is that driver.
 
 mod background;
+mod blocked_permissions;
 mod bus;
 mod clients;
 mod cluster;
@@ -11,6 +12,7 @@ mod http_peer;
 mod idle_clients;
 mod lints;
 mod log_lines;
+mod many_clients;
 mod newer_configs;
 mod newer_masters;
 mod persistence;
