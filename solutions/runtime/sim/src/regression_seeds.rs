@@ -84,4 +84,10 @@ pub(crate) const KEPT: &[(&str, u64)] = &[
     // Two replicas had copied an emptied node, and the run ID decided although one was ahead.
     // Test: `empty_replicas_of_equal_priority_are_ranked_by_offset`.
     (SENTINEL_OPERATIONS, 2_027_011_101_011),
+    // An empty replica reported offset 1, and one that had just copied a restarted master reported 0.
+    // Test: `only_redis_sentinel_prefers_an_empty_replica_to_one_at_offset_0`.
+    (SENTINEL_OPERATIONS, 2_027_011_300_019),
+    // A replica was moved and promoted between two `INFO` replies, and the other had restarted from its AOF.
+    // Test: `a_replica_that_was_moved_and_promoted_unseen_outranks_one_that_has_loaded_its_aof`.
+    (SENTINEL_OPERATIONS, 2_027_011_300_937),
 ];

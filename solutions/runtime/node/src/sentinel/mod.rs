@@ -123,7 +123,8 @@
 //!   copy the empty master before one is chosen, the failover is aborted.
 //! - **Sentinels of Redis read no replication IDs.** For them, an `ha-server` replica reports
 //!   `slave_priority:2147483647` while a new master has not accepted its offset, and at least 100 from a
-//!   start without data until its first synchronisation.
+//!   start without data until its first synchronisation. As with Redis's replicas, they still prefer an empty
+//!   replica to one that has synchronised at offset 0 and has received nothing since.
 //! - **`SENTINEL FAILOVER name COORDINATED`** exists, as in Valkey 9. The sentinels' user needs `+failover`,
 //!   `+client|pause` and `+client|unpause` for it. Writes wait for at most `down-after-milliseconds` until
 //!   the replica has caught up.

@@ -132,12 +132,17 @@ pub(super) fn switchover_loses_writes(sentinel: Kind, nodes: Kind) -> bool {
     wait::find("the counter", || ask(replica.port(), "GET count")) != bulk(&acknowledged.to_string())
 }
 
+/// All pairs of sentinel and node kinds.
+fn all_pairs() -> Vec<(Kind, Kind)> {
+    both().into_iter().flat_map(|sentinel| both().into_iter().map(move |nodes| (sentinel, nodes))).collect()
+}
+
 /// Pairs of sentinel and node kinds in which at least one is ours.
 fn mixed() -> Vec<(Kind, Kind)> {
-    let mut pairs: Vec<_> =
-        both().into_iter().flat_map(|kind| [(Kind::Ours, kind), (kind, Kind::Ours)]).collect();
-    pairs.dedup();
-    pairs
+    all_pairs()
+        .into_iter()
+        .filter(|(sentinel, nodes)| *sentinel == Kind::Ours || *nodes == Kind::Ours)
+        .collect()
 }
 
 #[test]
@@ -164,6 +169,65 @@ fn a_replica_that_has_restarted_from_its_aof_keeps_its_priority() {
         sentinel.ok(&format!("SENTINEL SET {WATCHED} down-after-milliseconds 2000"));
         wait::until("a promotion", || is_master(&preferred) || is_master(&other));
         assert!(is_master(&preferred), "{}", sentinel.log());
+    });
+}
+
+/// An empty replica reports offset 1. One that has copied a master without a backlog reports 0 until the
+/// stream begins, although it has all the data.
+#[test]
+fn only_redis_sentinel_prefers_an_empty_replica_to_one_at_offset_0() {
+    together(all_pairs(), |(sentinel, nodes)| {
+        let mut master = Server::start(*nodes, &["--repl-ping-replica-period", "3600"]);
+        master.ok("SET order paid");
+        let synced = Server::start_replica(*nodes, &master, &[]);
+        master.kill();
+        let empty = Server::start(*nodes, &["--replicaof", "127.0.0.1", &master.port_text()]);
+        assert_eq!([&synced, &empty].map(|replica| replica.info("slave_repl_offset")), ["0", "1"]);
+
+        // The sentinel starts only now, because its hellos would have entered the master's stream.
+        let known = [&synced, &empty]
+            .map(|replica| format!("sentinel known-replica {WATCHED} 127.0.0.1 {}\n", replica.port()));
+        let timeout = format!("sentinel down-after-milliseconds {WATCHED} 600000\n");
+        let lines = watching(master.port(), 1) + &timeout + &known.concat();
+        let sentinel = Sentinel::with_lines(*sentinel, &lines);
+        wait::until("both replicas to be known", || {
+            sentinel.fields_of("REPLICAS", "master-port") == vec![master.port_text(); 2]
+                && sentinel.fields_of("REPLICAS", "flags") == ["slave"; 2]
+        });
+        sentinel.ok(&format!("SENTINEL FAILOVER {WATCHED}"));
+        assert_eq!(winner_lacks(&[&synced, &empty], "order"), sentinel.kind() != Kind::Ours);
+    });
+}
+
+/// While the master is down, the moved node's unknown replication IDs could be the master's last ones, and an
+/// AOF stores no ID at all. So our sentinel goes by the number of keys, and Redis's by the last offsets.
+#[test]
+fn a_replica_that_was_moved_and_promoted_unseen_outranks_one_that_has_loaded_its_aof() {
+    together(both(), |kind| {
+        let (mut master, moved) = pair(*kind);
+        let mut restarted = Server::start_replica(*kind, &master, &["--appendonly", "yes"]);
+        restarted.wait_for_info("aof_rewrite_scheduled", "0");
+        restarted.wait_for_info("aof_rewrite_in_progress", "0");
+        let other = Server::start(*kind, &[]);
+        other.ok("MSET first 1 second 2");
+
+        // The sentinel asks for no `INFO` until the replica has been moved and promoted.
+        let sentinel = watch(*kind, &master, 2);
+        sentinel.ok(&format!("SENTINEL SET {WATCHED} down-after-milliseconds 600000"));
+        sentinel.ok("SENTINEL DEBUG info-period 600000");
+        master.kill();
+        moved.ok(&format!("REPLICAOF 127.0.0.1 {}", other.port()));
+        moved.wait_until_it_follows(&other);
+        moved.ok("REPLICAOF NO ONE");
+        restarted.restart_at(restarted.port(), &[]);
+
+        sentinel.ok("SENTINEL DEBUG info-period 500");
+        wait::until("both changes to be noticed", || {
+            let roles = sentinel.fields_of("REPLICAS", "role-reported");
+            roles.contains(&"master".into()) && sentinel.log().contains("+reboot slave")
+        });
+        sentinel.ok(&format!("SENTINEL SET {WATCHED} down-after-milliseconds 2000"));
+        sentinel.wait_until_it_names(moved.port());
     });
 }
 

@@ -272,6 +272,7 @@ impl Audit {
             }
         }
         self.data.look_at_master(world, watched);
+        self.data.look_at_replicas(self.sentinels[index].host, watched);
         let record = &mut self.sentinels[index];
         if record.config_epoch != watched.config_epoch() {
             record.config_epoch = watched.config_epoch();

@@ -28,6 +28,8 @@ pub(super) struct DataRecord {
     with_other_data: BTreeSet<HostId>,
     /// Such a node has restarted, and may have loaded those keys again.
     other_data_was_reloaded: bool,
+    /// The replication IDs that replicas have reported to each sentinel, while a node had other data.
+    reported_ids: BTreeSet<(HostId, ReplId)>,
     /// The scenario has written [`ORIGIN`].
     has_origin: bool,
     /// A sentinel has announced a master that lacks [`ORIGIN`]. That node's data may now be the group's data.
@@ -100,6 +102,21 @@ impl DataRecord {
         self.master_was_empty |= self.has_origin && master.is_some_and(|host| !Audit::has_data(world, host));
     }
 
+    pub(super) fn look_at_replicas(&mut self, sentinel: HostId, watched: &Watched<'_>) {
+        if !self.with_other_data.is_empty() {
+            let histories = watched.replicas().filter_map(|replica| replica.history);
+            self.reported_ids.extend(histories.map(|history| (sentinel, history.id)));
+        }
+    }
+
+    /// Whether a replica has copied another group's master and was promoted, both between two of its `INFO`
+    /// replies to this sentinel.
+    fn was_moved_and_promoted_unseen(&self, sentinel: HostId, replica: &WatchedReplica) -> bool {
+        let parent = replica.history.and_then(|history| history.secondary);
+        replica.says_master
+            && parent.is_some_and(|parent| !self.reported_ids.contains(&(sentinel, parent.id)))
+    }
+
     /// Whether a replica held the data at its last `INFO`, and has not lost them in a restart since. `None`
     /// if the sentinel cannot know of that restart yet, or of the replica's first sync after it.
     fn holds_data(&self, world: &World<'_>, replica: &WatchedReplica) -> Option<bool> {
@@ -122,6 +139,7 @@ impl DataRecord {
     pub(super) fn check_choice(
         &self,
         world: &World<'_>,
+        sentinel: HostId,
         watched: &Watched<'_>,
         chosen: &WatchedReplica,
         able: &[&WatchedReplica],
@@ -129,17 +147,23 @@ impl DataRecord {
         // A sentinel that has had no `INFO` from the master since it started cannot compare histories.
         let Some(history) = watched.history().filter(|_| !self.master_was_empty) else { return Ok(()) };
         let mut holders = able.iter().filter(|other| self.holds_data(world, other) == Some(true));
+
         // An AOF has no replication ID. So if one node has restarted from its AOF, and another with the data
-        // of another group, their `INFO` does not show which is which.
-        let is_shared = |id: ReplId| self.held.keys().filter(|(_, other)| *other == id).count() > 1;
-        let is_recognisable = |holder: &&&WatchedReplica| {
-            !self.other_data_was_reloaded
-                || holder.history.is_some_and(|its| its.secondary.is_some() || is_shared(its.id))
-        };
-        // The priority is the operator's choice, and `INFO` does not always show that keys are another
-        // group's. It does show that a replica is empty.
+        // of another group, their `INFO` does not show which is which. Nor does it if the other node was
+        // moved and promoted unseen while the master is down, because its IDs could be the master's last
+        // ones. Redis then promotes that node too, for the offset that it last reported as a replica.
         let has_other_data =
             world.host_at(&chosen.at.host).is_some_and(|it| self.with_other_data.contains(&it));
+        let is_move_hidden =
+            has_other_data && watched.is_down() && self.was_moved_and_promoted_unseen(sentinel, chosen);
+        let is_shared = |id: ReplId| self.held.keys().filter(|(_, other)| *other == id).count() > 1;
+        let is_recognisable = |holder: &&&WatchedReplica| match holder.history {
+            Some(its) => !self.other_data_was_reloaded || its.secondary.is_some() || is_shared(its.id),
+            None => !self.other_data_was_reloaded && !is_move_hidden,
+        };
+
+        // The priority is the operator's choice, and `INFO` does not always show that keys are another
+        // group's. It does show that a replica is empty.
         let is_outranked = |holder: &WatchedReplica| chosen.priority < holder.priority;
         if self.holds_data(world, chosen) == Some(false)
             && let Some(holder) = holders

@@ -43,7 +43,7 @@ impl Audit {
             self.objection(now, outage.flagged, watched, other).is_none() && !watched.is_coordinated()
         };
         let able: Vec<&WatchedReplica> = replicas.iter().filter(is_able).collect();
-        self.data.check_choice(world, watched, replica, &able)?;
+        self.data.check_choice(world, sentinel, watched, replica, &able)?;
         // In Redis, an offset counts the bytes of one replication ID, and `PSYNC` rejects it under any other.
         // Redis Sentinel compares offsets of different IDs anyway, and so can promote a replica without the
         // data. `HAS_DATA` and `ONE_HISTORY` judge such a choice. Within one ID, Redis's order applies.

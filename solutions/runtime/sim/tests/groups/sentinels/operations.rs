@@ -245,8 +245,11 @@ impl Run {
             let priority = field("slave_priority:").filter(|priority| *priority > 0);
             Ok::<_, Broken>(priority.zip(field("slave_repl_offset:").map(Reverse)))
         };
-        // If the online replica's priority is above 100, the operator wants it to rank lower.
         match rank(waiting)?.zip(rank(online)?) {
+            // A master that has loaded an AOF begins at offset 0, and so does a replica that has just copied
+            // it. As in Redis, an empty replica reports offset 1, so it is ahead until the stream begins.
+            Some(((100, Reverse(1)), (100, Reverse(0)))) => Ok(()),
+            // If the online replica's priority is above 100, the operator wants it to rank lower.
             Some((first, second)) if first < second && second.0 <= 100 => Err(Broken::new(
                 RANKS_LAST,
                 format!("{} has {first:?}, before {second:?}", world.name(waiting)),
