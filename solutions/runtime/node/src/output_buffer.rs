@@ -4,6 +4,7 @@
 //! doubling, and could free nothing until the client had read all of it.
 
 use std::collections::VecDeque;
+use std::ops::Range;
 
 use bytes::{Buf, BytesMut};
 use core_types::{Protocol, Reply};
@@ -135,6 +136,20 @@ impl OutputBuffer {
             self.tail = chunk;
         }
         self.tail.truncate(index - self.full_len);
+    }
+
+    /// Replaces a part of the output. Does nothing if output was discarded, because none will be sent then.
+    pub(crate) fn replace(&mut self, range: Range<usize>, bytes: &[u8]) {
+        if self.has_overflowed() || range.end > self.stored() {
+            return;
+        }
+        let mut rest = Vec::new();
+        while range.end + rest.len() < self.stored() {
+            rest.extend_from_slice(self.at(range.end + rest.len()));
+        }
+        self.truncate(range.start);
+        self.extend_from_slice(bytes);
+        self.extend_from_slice(&rest);
     }
 
     /// Discards all output and frees its memory.

@@ -10,17 +10,19 @@
 //! - The code that writes a file numbers its changes, and reports progress with [`Node::mark_durable`].
 //! - `hold_from` holds output that depends on a change. [`Node::hold_output`] does so automatically for
 //!   writes to the data set.
-//! - [`Node::answer_when_durable`] is for a reply that becomes an error if the file cannot be written.
+//! - [`Node::answer_when_durable`] is for a reply that becomes an error if the file cannot be written. Its
+//!   command blocks the node. [`Node::hold_reply`] does the same for a client whose next commands may run.
 //!
 //! The test below tries every order of events, and checks after each step that a crash would be safe.
 
 use std::collections::{BTreeSet, VecDeque};
+use std::ops::Range;
 
 use bytes::BytesMut;
 
 use crate::effect::ConnId;
 use crate::host::Node;
-use crate::host::conn::Conn;
+use crate::host::conn::{Conn, Replies};
 
 /// A file, together with the level of durability that is required of it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -49,6 +51,15 @@ pub(crate) struct Barrier {
     /// Connections with held output.
     held: BTreeSet<ConnId>,
     answers: Vec<Answer>,
+    /// In the order in which they were written.
+    replies: Vec<HeldReply>,
+}
+
+/// A reply that is held in its connection's buffer, and must be replaced if the file cannot be written.
+struct HeldReply {
+    conn: ConnId,
+    positions: Range<u64>,
+    change: Change,
 }
 
 /// A reply that is held outside its connection's buffer.
@@ -152,6 +163,7 @@ impl Node {
     pub(crate) fn mark_durable(&mut self, Change(record, number): Change) {
         let durable = &mut self.barrier.durable[record as usize];
         *durable = number.max(*durable);
+        self.barrier.replies.retain(|reply| reply.change.0 != record || reply.change.1 > number);
         for id in std::mem::take(&mut self.barrier.held) {
             // Skip closed connections. A connection that `with_conn` has taken out is checked on its return.
             let Some(conn) = self.conns.get_mut(id) else { continue };
@@ -162,8 +174,36 @@ impl Node {
         }
     }
 
-    /// Sends `text` to a blocked client when the change is durable. If the file cannot be written, the client
-    /// gets an error instead.
+    /// Replies with `text`, and holds it until the change is durable. The client's next commands run
+    /// meanwhile, so one write can cover a whole pipeline.
+    pub(crate) fn hold_reply(&mut self, conn: &mut Conn, text: &[u8], change: Change) {
+        if conn.replies != Replies::On {
+            return;
+        }
+        let from = conn.queued_until();
+        conn.out.extend_from_slice(text);
+        self.barrier.hold_from(conn, from, change);
+        self.barrier.replies.push(HeldReply { conn: conn.id, positions: from..conn.queued_until(), change });
+    }
+
+    /// Replaces each reply that [`hold_reply`](Self::hold_reply) holds for this record with an error. Call
+    /// this after a failed write, before the output is released.
+    pub(crate) fn fail_held_replies(&mut self, record: Record, error: &str) {
+        let error = format!("-{error}\r\n");
+        let failed: Vec<HeldReply> =
+            self.barrier.replies.extract_if(.., |reply| reply.change.0 == record).collect();
+
+        // A replacement moves all later output, so begin with the last one.
+        for HeldReply { conn, positions, .. } in failed.into_iter().rev() {
+            self.with_conn(conn, |_, conn| {
+                let index = |position: u64| (position - conn.sent) as usize;
+                conn.out.replace(index(positions.start)..index(positions.end), error.as_bytes());
+            });
+        }
+    }
+
+    /// Sends `text` to the client that blocks the node when the change is durable. If the file cannot be
+    /// written, the client gets an error instead.
     pub(crate) fn answer_when_durable(&mut self, conn: ConnId, text: BytesMut, change: Change) {
         self.barrier.answers.push(Answer { conn, text, change });
     }
@@ -176,8 +216,6 @@ impl Node {
             let text = error.map_or(answer.text, |error| format!("-{error}\r\n").as_str().into());
             if self.blocked.is_blocked_by(answer.conn) {
                 self.unblock_node_with(text);
-            } else {
-                self.end_wait(answer.conn, |_, conn, _| conn.out.extend_from_slice(&text));
             }
         }
     }

@@ -26,6 +26,26 @@ fn ask_for_vote(process: &mut Process, client: ConnId, epoch: u64, candidate: &s
     )
 }
 
+/// The ports of three masters.
+const MASTERS: [u16; 3] = [7000, 7001, 7002];
+
+/// A sentinel of all [`MASTERS`]. None of them replies, so it stands for each after a second.
+fn sentinel_of_several_masters() -> Process {
+    let group = |port| {
+        format!(
+            "sentinel monitor m{port} 127.0.0.1 {port} 1\nsentinel down-after-milliseconds m{port} 1000\n"
+        )
+    };
+    sentinel(&MASTERS.map(group).concat())
+}
+
+/// What a candidate for all [`MASTERS`] sends in one tick: a request for each, in its own epoch, and `PING`s.
+fn pipelined_requests() -> String {
+    let request =
+        |(port, epoch)| format!("SENTINEL is-master-down-by-addr 127.0.0.1 {port} {epoch} {FIRST}\r\nPING");
+    MASTERS.into_iter().zip(1..).map(request).collect::<Vec<_>>().join("\r\n")
+}
+
 fn name_in(effect: &FileEffect) -> Option<&str> {
     match effect {
         FileEffect::Read { name, .. }
@@ -162,6 +182,47 @@ fn a_vote_is_withheld_until_a_save_succeeds() {
     assert_eq!(ask_for_vote(&mut process, other, 1, FIRST), "", "it is in memory, and nowhere else");
     process.work();
     assert!(process.take(other).contains(FIRST));
+}
+
+/// Redis runs all the requests that it has read before its next timer. A sentinel that stood for a master
+/// with a request still waiting would do so in a newer epoch, and compete with the candidate.
+#[test]
+fn a_voter_with_a_slow_disk_does_not_stand_against_requests_that_it_has_received() {
+    let mut process = sentinel_of_several_masters();
+    let candidate = process.client();
+    process.stop_disk();
+    process.send(candidate, &pipelined_requests());
+    process.pass(1500);
+    assert_eq!(process.take(candidate), "");
+
+    process.resume_disk();
+    let count = |event: &str| process.log.iter().filter(|line| line.starts_with(event)).count();
+    assert_eq!((count("+odown"), count("+try-failover")), (3, 0), "{:#?}", process.log);
+    let vote = |epoch| format!("*3\r\n:0\r\n$40\r\n{FIRST}\r\n:{epoch}\r\n+PONG\r\n");
+    assert_eq!(process.take(candidate), [1, 2, 3].map(vote).concat());
+}
+
+/// Each request or hello raises the epoch, and a sentinel gives no vote in an older one.
+#[test]
+fn another_connection_does_not_overtake_pipelined_requests() {
+    let mut process = sentinel_of_several_masters();
+    let (candidate, rival) = (process.client(), process.client());
+    process.send(candidate, &pipelined_requests());
+    ask_for_vote(&mut process, rival, 4, SECOND);
+    process.work();
+    assert_eq!(process.take(candidate).matches(FIRST).count(), MASTERS.len());
+}
+
+#[test]
+fn a_failed_save_replaces_each_pipelined_vote_and_no_other_reply() {
+    let mut process = sentinel_of_several_masters();
+    let candidate = process.client();
+    process.disk.refuses = Some((Operation::Commit, "".into()));
+    process.send(candidate, &format!("PING\r\n{}", pipelined_requests()));
+    assert_eq!(process.take(candidate), "+PONG\r\n");
+    process.work();
+    let refusals = "-ERR Failed to save config file. Check server logs.\r\n+PONG\r\n".repeat(MASTERS.len());
+    assert_eq!(process.take(candidate), refusals);
 }
 
 /// This happens with a file that is bind-mounted into a container, or in a directory of another user.

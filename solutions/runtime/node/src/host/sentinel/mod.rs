@@ -7,6 +7,11 @@
 //! save. The machine keeps handling ticks and replies meanwhile, and its outputs queue up. One write covers
 //! all saves that were requested before it began. An operator's command, such as `SENTINEL SET`, blocks the
 //! whole sentinel until its save ends, as in Redis.
+//!
+//! A candidate for many masters pipelines its vote requests, and Redis runs all that it has read before its
+//! next timer. So a vote holds only the output, and the next request runs at once. If each request waited for
+//! the save of the previous one, the voter would meanwhile stand for the remaining masters itself. A `PING`
+//! behind the requests could also wait so long that the candidate would consider the voter down.
 
 mod view;
 
@@ -231,11 +236,17 @@ impl Node {
         }
         let Some(host) = &mut self.sentinel else { return };
         host.machine.saved(failure.is_none());
-        // Release the outputs even after a failure: a sentinel keeps running without its file.
         let saved = Change(Record::Sentinel, host.saves);
-        self.mark_durable(saved);
+
         // After a failure, the replies that depend on the file become errors.
-        self.send_held_answers(saved, failure.map(|_| "ERR Failed to save config file. Check server logs."));
+        let error = failure.map(|_| "ERR Failed to save config file. Check server logs.");
+        if let Some(error) = error {
+            self.fail_held_replies(Record::Sentinel, error);
+        }
+        self.send_held_answers(saved, error);
+
+        // Release the outputs even after a failure: a sentinel keeps running without its file.
+        self.mark_durable(saved);
         self.serve_sentinel();
         self.resume_clients();
     }
@@ -266,10 +277,9 @@ pub(crate) fn sentinel(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
         return conn.out.extend_from_slice(&answer);
     }
     if is_from_peer {
-        node.blocking.block_until_done(conn, args);
-    } else {
-        node.block_node(conn);
+        return node.hold_reply(conn, &answer, change);
     }
+    node.block_node(conn);
     node.answer_when_durable(conn.id, answer, change);
 }
 
