@@ -5,6 +5,11 @@
 //! elections for other masters, both refuse, although s1 has no rival. Redis then asks again in its current
 //! epoch and counts those votes, but promotes under epoch 7, which may have another leader. Our candidate
 //! asks and counts only in its attempt's epoch, so it has to begin a new attempt instead.
+//!
+//! The refusal has a second effect. Suppose that s2 has given its vote, and only s3 has refused. Then nothing
+//! delays s3, so it stands for the same master in epoch 31, and gets s2's next vote. If s1 still counted the
+//! votes of epoch 7, both would promote a replica. So, as in Redis (`sentinelGetLeader`), the other
+//! sentinels' votes elect a candidate only while their epoch is its current one.
 
 use core_types::{Epoch, RunId};
 
@@ -16,7 +21,7 @@ impl Sentinel {
     pub(super) fn is_elected(&mut self, name: &str, failover: &Failover) -> bool {
         let candidate = whom_to_vote_for(failover.epoch, self.id, &self.peer_votes(name));
         self.vote(name, VoteRequest { epoch: failover.epoch, candidate });
-        self.leader_of(name, failover.epoch) == Some(self.id)
+        failover.epoch == self.current_epoch && self.leader_of(name, failover.epoch) == Some(self.id)
     }
 
     /// Begins a new attempt at once, if a newer epoch has overtaken our election and no rival is ahead.
@@ -72,16 +77,16 @@ impl Sentinel {
         votes.extend(self.own_vote(name));
         let epochs = || votes.iter().map(|(_, epoch)| *epoch);
 
-        // A leader whose configuration has not arrived may be promoting a replica right now.
-        let has_other_leader = epochs()
+        // A candidate with a majority may be promoting a replica right now, unless its configuration has
+        // arrived. If its epoch was overtaken first, it is the one to stand again.
+        let majority_holder = epochs()
             .filter(|epoch| *epoch > self.masters[name].config_epoch)
-            .filter_map(|epoch| self.leader_of(name, epoch))
-            .any(|leader| leader != self.id);
+            .find_map(|epoch| self.leader_of(name, epoch));
 
         // If all overtaken candidates stood again, they could split the vote, or be elected one after the
         // other. They see the same votes, so they agree on one: the front-runner of the newest epoch.
         let front_runner = epochs().max().map(|newest| whom_to_vote_for(newest, self.id, &votes));
-        has_other_leader || front_runner != Some(self.id)
+        majority_holder.or(front_runner) != Some(self.id)
     }
 
     /// The leader of an epoch, as far as the known votes show one.

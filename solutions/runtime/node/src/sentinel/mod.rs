@@ -129,9 +129,10 @@
 //!   `+client|pause` and `+client|unpause` for it. Writes wait for at most `down-after-milliseconds` until
 //!   the replica has caught up.
 //! - **A candidate asks for votes only in its attempt's epoch.** Elections for other masters raise the shared
-//!   epoch, and the voters then refuse. After a second, the candidate stands again in the newer epoch, with
-//!   another `+try-failover`, unless the votes show that a rival is ahead. Redis asks again in its current
-//!   epoch and counts those votes, but promotes under the attempt's epoch, which may have another leader.
+//!   epoch. The voters then refuse, and as in Redis, votes of an older epoch no longer count. After a second,
+//!   the candidate stands again in the newer epoch, with another `+try-failover`, unless the votes show that
+//!   a rival is ahead. Redis asks again in its current epoch and counts those votes, but promotes under the
+//!   attempt's epoch, which may have another leader.
 //! - A sentinel asks for `INFO` on each new connection, at the start of a failover, and right after a
 //!   promotion while the old master is still reachable. If the chosen replica restarts before its promotion,
 //!   the leader chooses again. If it fails afterwards, the leader ends its failover, so that the next one can

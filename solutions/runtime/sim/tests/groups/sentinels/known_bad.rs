@@ -119,7 +119,7 @@ fn voter_restarts_between_rivals(seed: u64, defect: Defect) -> Result<(), Broken
     world.run_to(Millis::from_secs(5), "a failover begins", is_candidate)?;
 
     // The voter learns of the epoch first. Otherwise it would save its vote together with the new epoch.
-    world.order(voter, &run.hello_with_epoch(1))?;
+    world.order(voter, &run.hello_with_epoch(0, 1))?;
     let has_voted = |_: &World<'_>| run.audit.borrow_mut().take_newest_voter() == Some(voter);
     world.run_to(Millis::from_secs(1), "the voter votes", has_voted)?;
     for fault in [Fault::Kill(voter), Fault::Kill(first), Fault::Restart(voter), Fault::Heal(second, voter)] {

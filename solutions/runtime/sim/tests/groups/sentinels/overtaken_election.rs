@@ -1,8 +1,8 @@
-//! An election for another master raises the voters' epoch while a candidate's request is on its way.
+//! An election for another master raises the epoch while a candidate's request, or a vote, is on its way.
 
 use core_types::{Broken, Epoch, Millis, Rng};
 use sim::nodes::sentinels::NAME;
-use sim::nodes::{PORT, rules};
+use sim::nodes::{NodeHost, PORT, rules};
 use sim::{Fault, HostId, World};
 
 use super::parameters::Parameters;
@@ -38,9 +38,22 @@ fn begin_election(world: &mut World<'_>, run: &Run) -> Result<(), Broken> {
 /// Tells the voters of [`LATER_EPOCH`].
 fn overtake_candidate(world: &mut World<'_>, run: &Run) -> Result<(), Broken> {
     for voter in &run.roster.sentinels[1..] {
-        world.order(*voter, &run.hello_with_epoch(LATER_EPOCH))?;
+        world.order(*voter, &run.hello_with_epoch(0, LATER_EPOCH))?;
     }
     Ok(())
+}
+
+/// Tells only the candidate of [`LATER_EPOCH`], and waits until it has been sent this many votes in its own.
+fn overtake_votes(world: &mut World<'_>, run: &Run, votes: usize) -> Result<(), Broken> {
+    world.order(run.roster.sentinels[0], &run.hello_with_epoch(1, LATER_EPOCH))?;
+    let has_voted = |world: &World<'_>, voter: HostId| {
+        let tap = world.get::<NodeHost>(voter).and_then(NodeHost::sentinel_tap).expect("the sentinel is up");
+        tap.votes().iter().any(|(_, epoch)| *epoch == Epoch(1))
+    };
+    let are_sent = |world: &World<'_>| {
+        run.roster.sentinels[1..].iter().filter(|voter| has_voted(world, **voter)).count() == votes
+    };
+    world.run_to(Millis::from_secs(1), "the votes are sent", are_sent).map(drop)
 }
 
 /// Makes a sentinel vote for the second sentinel.
@@ -89,5 +102,33 @@ fn an_overtaken_candidate_does_not_compete_with_the_leader_of_an_older_epoch() -
     overtake_candidate(&mut world, &run)?;
     world.run_for(ONE_ATTEMPT)?;
     assert_eq!(config_epoch(&world, &run), Epoch(0));
+    Ok(())
+}
+
+/// The voters go on to elect a rival. If their earlier votes still counted, the master would get two leaders.
+#[test]
+fn votes_of_an_overtaken_epoch_elect_no_leader() -> Result<(), Broken> {
+    let (mut world, run) = start()?;
+    begin_election(&mut world, &run)?;
+    overtake_votes(&mut world, &run, 2)?;
+    for voter in &run.roster.sentinels[1..] {
+        vote_for_rival(&mut world, &run, *voter, LATER_EPOCH)?;
+    }
+    world.run_for(ONE_ATTEMPT)?;
+    assert_eq!(run.audit.borrow().elections().get("epochs with a leader"), 0);
+    Ok(())
+}
+
+/// The rival sees that majority, and leaves the election to its holder. So the holder must not wait in turn.
+#[test]
+fn a_candidate_with_an_overtaken_majority_stands_again_although_a_rival_has_a_newer_vote()
+-> Result<(), Broken> {
+    let (mut world, run) = start()?;
+    begin_election(&mut world, &run)?;
+    vote_for_rival(&mut world, &run, run.roster.sentinels[1], 2)?;
+    overtake_votes(&mut world, &run, 1)?;
+    let is_promoted = |world: &World<'_>| config_epoch(world, &run) > Epoch(0);
+    world.run_to(ONE_ATTEMPT, "a replica is promoted", is_promoted)?;
+    assert_eq!(config_epoch(&world, &run), Epoch(LATER_EPOCH));
     Ok(())
 }

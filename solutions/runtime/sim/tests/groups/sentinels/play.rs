@@ -145,10 +145,10 @@ impl Run {
         Ok((world, Run { parameters, roster, audit, rng, tally: Tally::default() }))
     }
 
-    /// The command that delivers a hello of the first sentinel, with this current epoch.
-    pub(crate) fn hello_with_epoch(&self, epoch: u64) -> String {
-        let sender =
-            format!("{},{SENTINEL_PORT},{}", self.roster.sentinels[0].ip(), self.parameters.sentinels[0]);
+    /// The command that delivers a hello with this current epoch, from the sentinel with this index.
+    pub(crate) fn hello_with_epoch(&self, index: usize, epoch: u64) -> String {
+        let ip = self.roster.sentinels[index].ip();
+        let sender = format!("{ip},{SENTINEL_PORT},{}", self.parameters.sentinels[index]);
         let master = format!("{NAME},{},{PORT}", self.roster.nodes[0].ip());
         format!("PUBLISH __sentinel__:hello {sender},{epoch},{master},0")
     }
