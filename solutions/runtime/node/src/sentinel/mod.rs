@@ -123,14 +123,16 @@
 //!   copy the empty master before one is chosen, the failover is aborted.
 //! - **Sentinels of Redis read no replication IDs.** For them, an `ha-server` replica reports
 //!   `slave_priority:2147483647` while a new master has not accepted its offset, and at least 100 from a
-//!   start without data until its first synchronisation.
+//!   start without data until its first synchronisation. As with Redis's replicas, they still prefer an empty
+//!   replica to one that has synchronised at offset 0 and has received nothing since.
 //! - **`SENTINEL FAILOVER name COORDINATED`** exists, as in Valkey 9. The sentinels' user needs `+failover`,
 //!   `+client|pause` and `+client|unpause` for it. Writes wait for at most `down-after-milliseconds` until
 //!   the replica has caught up.
 //! - **A candidate asks for votes only in its attempt's epoch.** Elections for other masters raise the shared
-//!   epoch, and the voters then refuse. After a second, the candidate stands again in the newer epoch, with
-//!   another `+try-failover`, unless the votes show that a rival is ahead. Redis asks again in its current
-//!   epoch and counts those votes, but promotes under the attempt's epoch, which may have another leader.
+//!   epoch. The voters then refuse, and as in Redis, votes of an older epoch no longer count. After a second,
+//!   the candidate stands again in the newer epoch, with another `+try-failover`, unless the votes show that
+//!   a rival is ahead. Redis asks again in its current epoch and counts those votes, but promotes under the
+//!   attempt's epoch, which may have another leader.
 //! - A sentinel asks for `INFO` on each new connection, at the start of a failover, and right after a
 //!   promotion while the old master is still reachable. If the chosen replica restarts before its promotion,
 //!   the leader chooses again. If it fails afterwards, the leader ends its failover, so that the next one can
