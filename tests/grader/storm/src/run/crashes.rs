@@ -57,8 +57,7 @@ impl<W: World> Play<'_, W> {
         }
         self.fault_log.examined(now, member, PendingCrash::Repeatedly, effects);
         let mut rng = Rng::new(mix(&[self.seed, member as u64, host.calls, 2]));
-        // Never crash in the middle of a request: the world counts it as received, so the member must be able
-        // to save it.
+        // A loop lets a request finish. Only a single crash, such as an aimed one, can interrupt a request.
         let steps = if is_request || rng.chance(50) { effects } else { rng.below(effects as u64) as usize };
         let after = rng.chance(LOOP_CRASHES).then(|| Millis(rng.between(1, 5)))?;
         self.fault_log.struck(now, member, PendingCrash::Repeatedly);

@@ -262,14 +262,14 @@ impl History {
             let effects = index + 1;
             let Some(next) = actions[effects..].iter().find(|next| **next != Action::Alarm) else { break };
             is_visible |= *action != Action::Save;
+            let is_exposed = is_visible && last_save.is_some_and(|save| save >= effects);
             if matches!((action, next), (Action::Send(_), Action::Send(_)) | (Action::Report, Action::Report))
             {
                 let id = 2 * boundaries;
                 if gaps.last().is_none_or(|gap| gap.id != id) {
-                    gaps.push(Gap { id, effects, is_exposed: false });
+                    gaps.push(Gap { id, effects, is_exposed });
                 }
             } else {
-                let is_exposed = is_visible && last_save.is_some_and(|save| save >= effects);
                 gaps.push(Gap { id: 2 * boundaries + 1, effects, is_exposed });
                 boundaries += 1;
             }
@@ -397,4 +397,24 @@ fn shape(call: CallKind, actions: &[Action], sender: Option<Id>) -> u64 {
         }
     }
     shape
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// For each gap of a call with these actions, whether it is exposed.
+    fn exposed_gaps(actions: &[Action]) -> Vec<bool> {
+        let mut history = History { actions: actions.to_vec(), ..History::default() };
+        let step = history.add_call(Millis::ZERO, 0, CallKind::Alarm, None, 0);
+        history.gaps(step).iter().map(|gap| gap.is_exposed).collect()
+    }
+
+    #[test]
+    fn a_gap_within_a_series_is_exposed_only_if_a_save_follows() {
+        use Action::{Report, Save, Send};
+        assert_eq!(exposed_gaps(&[Send(1), Send(2), Save]), [true, true]);
+        assert_eq!(exposed_gaps(&[Report, Report, Save]), [true, true]);
+        assert_eq!(exposed_gaps(&[Save, Send(1), Send(2)]), [false, false]);
+    }
 }
