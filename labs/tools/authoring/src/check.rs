@@ -4,6 +4,7 @@ mod book;
 mod hint_topics;
 pub(crate) mod questions;
 mod quoted_runs;
+mod released_answers;
 
 use std::collections::BTreeSet;
 
@@ -15,12 +16,14 @@ use lessons::labs::Lab;
 use repository::{Repo, read_source};
 use updater::Handout;
 
+pub(crate) use self::released_answers::ReleasedAnswers;
+
 /// The problems found, one sentence each.
 pub(crate) type Problems = Vec<String>;
 
 /// Prints all problems, and returns true if there are none. Checks the files first, and builds the labs in
-/// `scored` only if all files are valid.
-pub(crate) fn check(repo: &Repo, scored: &[Lab]) -> Result<bool> {
+/// `scored` only if all files are valid. The `released` answers must work in them, too.
+pub(crate) fn check(repo: &Repo, scored: &[Lab], released: Option<&ReleasedAnswers>) -> Result<bool> {
     let mut problems = Problems::new();
     let with_code = Handout::load(repo)?.is_none();
     let minutes = book::minutes(repo)?;
@@ -41,12 +44,18 @@ pub(crate) fn check(repo: &Repo, scored: &[Lab]) -> Result<bool> {
         }
     }
     questions::check(repo, &mut problems)?;
+    if let Some(released) = released {
+        released.check_regions(repo, &mut problems)?;
+    }
     if problems.is_empty() {
         for lab in scored {
             let before = problems.len();
             untouched_is_red(repo, lab, &mut problems)?;
             quoted_runs::check(repo, lab, &mut problems)?;
             solution_is_green(repo, lab, &mut problems)?;
+            if let Some(released) = released {
+                released.score(repo, lab, &mut problems)?;
+            }
             let result = if problems.len() == before { "good" } else { "BAD" };
             println!("  lab {} {}: {result}", lab.id, lab.title);
         }

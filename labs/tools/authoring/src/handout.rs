@@ -38,7 +38,7 @@ pub(crate) fn handout(repo: &Repo, target: &Path, key: Option<&str>, try_it: boo
     }
     say!("  Building it and scoring every lab and solution in it:");
     let copy = Repo::open(&target)?;
-    check::check(&copy, &copy.labs)
+    check::check(&copy, &copy.labs, None)
 }
 
 #[cfg(test)]

@@ -21,6 +21,8 @@ use lessons::labs::Lab;
 use repository::{LabName, Repo};
 use updater::Handout;
 
+use crate::check::ReleasedAnswers;
+
 /// For authors: generate and check the labs
 #[derive(Parser)]
 #[command(name = "cargo workbook author", bin_name = "cargo workbook author")]
@@ -37,6 +39,9 @@ enum Task {
         /// Only check the files, without building anything
         #[arg(long)]
         files: bool,
+        /// Also check that the reference answers of this release work in today's starters
+        #[arg(long, value_name = "COMMIT")]
+        release: Option<String>,
     },
     /// Compile each known wrong answer into the solution, and check that the verdict names it
     Mistakes {
@@ -119,11 +124,14 @@ fn run(repo: &Repo, task: &Task) -> Result<bool> {
     }
     match task {
         Task::Generate => generate::generate(repo).map(|()| true),
-        Task::Check { files: true, .. } => check::check(repo, &[]),
-        Task::Check { labs, .. } if labs.is_empty() => check::check(repo, &repo.labs),
-        Task::Check { labs, .. } => {
-            let labs: Result<Vec<Lab>> = labs.iter().map(|name| repo.lab(name.lab).cloned()).collect();
-            check::check(repo, &labs?)
+        Task::Check { labs, files, release } => {
+            let scored = if labs.is_empty() && !files {
+                repo.labs.clone()
+            } else {
+                labs.iter().map(|name| repo.lab(name.lab).cloned()).collect::<Result<_>>()?
+            };
+            let released = release.as_ref().map(|commit| ReleasedAnswers::load(repo, commit)).transpose()?;
+            check::check(repo, &scored, released.as_ref())
         }
         Task::Mistakes { lab, record, sample } => {
             let mut good = true;

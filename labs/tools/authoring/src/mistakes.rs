@@ -28,7 +28,7 @@ use crate::suite_runner::{self, Runner};
 
 /// The timeout for a mistake that loops forever (none does at present). It is high so that slow node
 /// simulations on a busy machine do not reach it.
-const TIMEOUT_MS: &str = "60000";
+pub(crate) const TIMEOUT_MS: &str = "60000";
 
 /// Returns true if every mistake is caught, is recognised, and behaves as the questions claim.
 pub(crate) fn mistakes(repo: &Repo, lab: &Lab, record: bool, sample: bool) -> Result<bool> {

@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
+use lessons::text;
 
 pub(crate) use self::history::HistoryUpdate;
 use crate::file_tree::FileTree;
@@ -154,4 +155,17 @@ pub(crate) fn run(command: &mut Command) -> Result<Vec<u8>> {
 pub fn tracked(root: &Path) -> Result<Vec<PathBuf>> {
     let names = run(commands::command(root).args(["ls-files", "-z"]))?;
     Ok(String::from_utf8_lossy(&names).split_terminator('\0').map(PathBuf::from).collect())
+}
+
+/// The path and the text of each file of `commit` that matches git's `pathspec`.
+pub fn files_at(root: &Path, commit: &str, pathspec: &str) -> Result<Vec<(PathBuf, String)>> {
+    let archive = run(commands::command(root).args(["archive", "--format=tar", commit, "--", pathspec]))?;
+    let files = FileTree::of_tar(&archive[..])?.0.into_iter();
+    Ok(files.map(|(path, file)| (path, text::decode(&file.bytes))).collect())
+}
+
+/// Whether a tracked file in one of these `folders` differs from its version in `commit`.
+pub fn has_changed(root: &Path, commit: &str, folders: &[&Path]) -> Result<bool> {
+    let names = run(commands::command(root).args(["diff", "--name-only", commit, "--"]).args(folders))?;
+    Ok(!names.is_empty())
 }

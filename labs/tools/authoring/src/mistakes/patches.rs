@@ -132,22 +132,23 @@ impl Build {
         thread::scope(|scope| {
             let mut runs = Vec::new();
             for patch in patches {
-                let folder = self.compile(program, reference, patch);
+                let patched =
+                    patch.apply(reference).context("`old` must occur exactly once in the reference");
+                let folder = patched.and_then(|text| self.compile(program, &text, &patch.name));
                 runs.push(scope.spawn(move || self.score(program, patch, &folder?)));
             }
             runs.into_iter().map(|run| run.join().expect("scoring does not panic")).collect()
         })
     }
 
-    /// Returns the folder with the patched program.
-    fn compile(&self, program: Program, reference: &str, patch: &Patch) -> Result<PathBuf> {
-        let patched = patch.apply(reference).context("`old` must occur exactly once in the reference")?;
+    /// Compiles a version of the program from `text`, into a folder with this `name`. Returns the folder.
+    pub(crate) fn compile(&self, program: Program, text: &str, name: &str) -> Result<PathBuf> {
         let source = format!("{}.rs", program.name);
-        files::write(&self.folder.join(&source), &patched)?;
+        files::write(&self.folder.join(&source), text)?;
         let output = self.rustc(&self.folder).args([&source, "-Cincremental=cache"]).output();
         let output = output.context("cannot run rustc")?;
         ensure!(output.status.success(), "does not compile:\n{}", String::from_utf8_lossy(&output.stderr));
-        let folder = self.folder.join(program.id).join(&patch.name);
+        let folder = self.folder.join(program.id).join(name);
         let binary = binary(program, &folder)?;
         fs::rename(self.folder.join(&binary), folder.join(&binary)).context("cannot move the program")?;
         Ok(folder)
