@@ -27,11 +27,11 @@ pub(crate) struct Base {
     pub(crate) texts: FileTree,
 }
 
-/// The number in `workspace.metadata.release`, which tells which of two releases is newer. Without it, 0.
-pub(crate) fn release_number(manifest: &str) -> Result<i64> {
+/// The number in `workspace.metadata.release`, which tells which of two releases is newer.
+pub(crate) fn release_number(manifest: &str) -> Result<Option<i64>> {
     let manifest: toml::Table = manifest.parse().context("the workspace's Cargo.toml is not valid")?;
     let number = || manifest.get("workspace")?.get("metadata")?.get("release")?.as_integer();
-    Ok(number().unwrap_or(0))
+    Ok(number())
 }
 
 impl FileTree {
@@ -40,7 +40,7 @@ impl FileTree {
         self.0.get(path.as_ref()).map(|file| text::decode(&file.bytes))
     }
 
-    pub(crate) fn release_number(&self) -> Result<i64> {
+    pub(crate) fn release_number(&self) -> Result<Option<i64>> {
         release_number(&self.text(MANIFEST).unwrap_or_default())
     }
 }

@@ -7,7 +7,7 @@
 
 use std::path::Path;
 
-use anyhow::{Result, bail};
+use anyhow::{Context, Result, bail};
 use formats::files;
 use lessons::text;
 use repository::BACKUP_FOLDER;
@@ -35,7 +35,10 @@ pub(crate) fn write_record(path: &Path, release: &FileTree) -> Result<()> {
 
 /// The release number of the files that `read` returns.
 pub(crate) fn number_of_copy(read: Read<'_>) -> Result<i64> {
-    release_number(&text::decode(&read(Path::new(MANIFEST)).unwrap_or_default()))
+    release_number(&text::decode(&read(Path::new(MANIFEST)).unwrap_or_default()))?.context(
+        "this copy's Cargo.toml has no release number, so your answers may not fit the newest starters. \
+         See \"Older copies\" in CHANGELOG.md in the workbook's repository. Nothing was changed",
+    )
 }
 
 /// The base of the files that `read` returns: those in `root`, or those of its last commit.
@@ -43,7 +46,7 @@ pub(crate) fn find(root: &Path, git: Option<&Git>, release: &Release, read: Read
     let number = number_of_copy(read)?;
     let mut is_undone = false;
     let mut fits = |files: &FileTree| {
-        let recorded = files.release_number().ok();
+        let recorded = files.release_number().ok().flatten();
         is_undone |= recorded > Some(number);
         recorded == Some(number)
     };

@@ -39,9 +39,6 @@ pub use self::new::new;
 use self::newest_release::{Release, newest};
 use self::plan::Plan;
 
-/// The number of the oldest release whose answers fit the present starters.
-const OLDEST_RELEASE: i64 = 1;
-
 /// Rebuilds the programs that were built from the old files.
 type Rebuild = fn(&Repo) -> Result<()>;
 
@@ -64,13 +61,7 @@ fn update_to(repo: &Repo, git: Option<&Git>, release: &Release, check: bool, reb
         None => std::fs::read(repo.path(path)).ok(),
     };
     let number = base_release::number_of_copy(&read)?;
-    ensure!(
-        number >= OLDEST_RELEASE,
-        "this copy is older than release e6ff0819, which renamed much of the starters, and only that release \
-         can convert your answers. Update to it first, with the commands at the top of CHANGELOG.md in the \
-         workbook's repository. Nothing was changed"
-    );
-    if release.tree.release_number()? < number {
+    if release.tree.release_number()? < Some(number) {
         ensure!(unfinished.is_none(), "an interrupted update needs a newer release. {}", release.up_to_date);
         say!("  This copy is newer than the release that was found, so nothing was changed.");
         say!("  {}", release.up_to_date);

@@ -31,7 +31,8 @@ pub(crate) fn newest(git: Option<&Git>, root: &Path, carried: Option<FileTree>) 
         let tree = git.tree(&commit)?;
         fetched = Some(commit);
         // The remote may be the learner's own fork, which is never updated.
-        if carried.as_ref().map(FileTree::release_number).transpose()? <= Some(tree.release_number()?) {
+        let carried_number = carried.as_ref().map(FileTree::release_number).transpose()?.flatten();
+        if carried_number <= tree.release_number()? {
             let mut up_to_date = format!("{} has no new commits.", git.describe(&remote));
             if remote != "upstream" {
                 up_to_date += " If that is your own fork, add the workbook's repository and update again: \

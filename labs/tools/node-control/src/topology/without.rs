@@ -242,17 +242,6 @@ mod tests {
     }
 
     #[test]
-    fn older_programs_find_the_mistakes_of_all_recipes_when_they_update_a_handout() {
-        let repo = Repo::find().unwrap();
-        let file = files::read(&repo.path("solutions/lab-6-sharding/terminal.toml")).unwrap();
-        for missing in all(&repo).unwrap() {
-            for mistake in missing.mistakes().iter().filter(|own| !missing.promise.mistakes.contains(own)) {
-                assert!(file.contains(&format!("\"{mistake}\"")), "{mistake}");
-            }
-        }
-    }
-
-    #[test]
     fn an_unusable_promise_name_gets_a_helpful_error() {
         for (name, shape, expected) in [
             ("a majority of all", Some(Shape::Pair), "needs a sentinel group"),

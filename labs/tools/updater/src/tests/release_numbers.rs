@@ -76,7 +76,7 @@ fn a_copy_without_a_release_number_is_left_unchanged_and_told_the_step() {
     let before = world.files("copy");
     world.prepare_release(2);
     let error = world.update_with("copy", world.remote_tree()).expect_err("it is too old").to_string();
-    assert!(error.contains("e6ff0819") && error.contains("CHANGELOG.md"), "{error}");
+    assert!(error.contains("no release number") && error.contains("CHANGELOG.md"), "{error}");
     assert_eq!(world.files("copy"), before);
 }
 
