@@ -28,7 +28,7 @@ jobs:
         # The other three have already checked the commit that a night runs on.
         part: >-
           ${{ fromJSON((github.event_name == 'schedule' || github.event_name == 'workflow_dispatch')
-          && '["nightly-node", "nightly-seeds", "nightly-suites", "nightly-drills", "nightly-programs",
+          && '["nightly-node", "nightly-seeds", "nightly-suites", "nightly-drills", "nightly-programs", "nightly-copies",
           "nightly-sessions", "nightly-shells", "nightly-platforms", "nightly-deployment", "nightly-pages", "nightly-rust"]'
           || '["lints", "tests", "book"]') }}
     runs-on: ubuntu-latest
@@ -46,19 +46,26 @@ jobs:
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v7
+        with:
+          # `tests` reads the last release's answers from the history.
+          fetch-depth: ${{ matrix.part == 'tests' && '0' || '1' }}
       - run: rustup component add clippy rustfmt
       # The files belong to the runner's user, and git asks about that.
       - run: git config --global --add safe.directory "$PWD"
       # The release that .ci/js has the types for. Debian's is 18.
-      - uses: actions/setup-node@v6
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
       # It installs actionlint, mdBook, geckodriver and newer Redis and Valkey, which Debian does not have.
       - uses: mamba-org/setup-micromamba@v3
       # The container of `book` may create no namespaces, so it leaves the sessions with a full disk or their own network
       # to `nightly-sessions`.
-      # A claim about some releases of Redis or Valkey is skipped with the others.
-      - run: bash .ci/run --strict --allow-skip "for other versions" ${{ matrix.part == 'book' && '--allow-skip "user namespaces"' || '' }} ${{ matrix.part }}
+      # That part skips a claim about some releases of Redis or Valkey if it has another release.
+      - run: >-
+          bash .ci/run --strict
+          ${{ matrix.part == 'book' && '--allow-skip "user namespaces"' || '' }}
+          ${{ matrix.part == 'nightly-sessions' && '--allow-skip "for other versions"' || '' }}
+          ${{ matrix.part }}
       # A job that runs out of time counts as cancelled.
       - if: failure() || cancelled()
         uses: actions/upload-artifact@v7
