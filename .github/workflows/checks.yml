@@ -61,10 +61,12 @@ jobs:
       # The container of `book` may create no namespaces, so it leaves the sessions with a full disk or their own network
       # to `nightly-sessions`.
       # That part skips a claim about some releases of Redis or Valkey if it has another release.
+      # The copies of `nightly-copies` have no `.git`.
       - run: >-
           bash .ci/run --strict
           ${{ matrix.part == 'book' && '--allow-skip "user namespaces"' || '' }}
           ${{ matrix.part == 'nightly-sessions' && '--allow-skip "for other versions"' || '' }}
+          ${{ matrix.part == 'nightly-copies' && '--allow-skip "not a git clone"' || '' }}
           ${{ matrix.part }}
       # A job that runs out of time counts as cancelled.
       - if: failure() || cancelled()
