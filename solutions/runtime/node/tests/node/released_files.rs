@@ -82,11 +82,17 @@ fn the_nodes_conf_of_every_format_is_restored() {
         assert!(
             process.call_on_new_conn("CLUSTER INFO").contains(&format!("cluster_current_epoch:{epoch}\r\n"))
         );
-        // No command shows the last vote, so the node must write it again.
+        // No command shows the last vote or the shard ID, so the node must write them again.
         process.disk.files.insert("nodes.conf".into(), Vec::new());
         process.call_on_new_conn("CLUSTER SAVECONFIG");
         let vars = |text: &str| text.split_once("vars ").expect("a line of vars").1.trim().to_string();
-        assert_eq!(vars(&process.disk.text("nodes.conf")), vars(&file), "{}", folder.display());
+        let mut expected = vars(&file);
+        if !expected.contains("shardId") {
+            // The files without a shard ID are masters', so each starts a shard with its own ID.
+            let own_line = file.lines().find(|line| line.contains("myself")).expect("the node's own line");
+            expected += &format!(" shardId {}", own_line.split(' ').next().expect("an ID"));
+        }
+        assert_eq!(vars(&process.disk.text("nodes.conf")), expected, "{}", folder.display());
     }
 }
 
