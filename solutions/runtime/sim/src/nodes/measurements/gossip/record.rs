@@ -163,14 +163,22 @@ mod tests {
 
     #[test]
     fn the_gossip_model_and_full_nodes_use_the_same_bandwidth() {
-        for timeout in [15, 20].map(Millis::from_secs) {
-            let size = of(200, timeout);
+        // Each recording is one run. With a timeout of 20 s, a whole node sends 4.7 to 5.7 pings a second,
+        // depending on the seed, and the model's run has 4.6.
+        for (timeout, tolerance) in [(15, 0.05), (20, 0.3)] {
+            let size = of(200, Millis::from_secs(timeout));
             let [Some(Outcome::Traffic(whole)), Some(Outcome::Traffic(bare))] =
                 [Run::Whole(size), Run::Bare(size, Hearsay::Believed)].map(Run::recorded)
             else {
                 panic!("both are recorded");
             };
-            assert!((whole.out / bare.out - 1.0).abs() < 0.05, "{whole:?} {bare:?}");
+            assert!((whole.out / bare.out - 1.0).abs() < tolerance, "{whole:?} {bare:?}");
+
+            let bytes_per_ping = |run: &Traffic| run.out / run.pings;
+            assert!(
+                (bytes_per_ping(&whole) / bytes_per_ping(&bare) - 1.0).abs() < 0.01,
+                "{whole:?} {bare:?}"
+            );
         }
         // Check the current code too, with a small cluster. Its traffic varies by a few percent from seed to
         // seed, so compare the totals of several runs.
