@@ -7,7 +7,10 @@ use std::net::{TcpListener, TcpStream};
 use std::path::{Path, PathBuf};
 
 use crate::drills::{self, Drill, Outcome};
-use crate::{IOREDIS, PYTHON, SHAPES, Symptom, assert_passes_all, installed, rows, run_pattern_tests, start};
+use crate::{
+    IOREDIS, PYTHON, SHAPES, Symptom, assert_passes_all, installed, rows, run_pattern_tests, start,
+    start_node_script,
+};
 
 /// Redis, if redis-py is installed too.
 fn server() -> Option<PathBuf> {
@@ -36,8 +39,7 @@ fn start_with_increment(server: &Path, faults: &str, lines: &[&str]) -> Drill {
 fn start_changed_ioredis(server: &Path, faults: &str, old: &str, new: &str) -> Drill {
     let source = fs::read_to_string(drills::root().join("labs/clients/ioredis/fixed.mjs")).unwrap();
     assert!(source.contains(old), "{old}");
-    let shell = r#"cd labs/clients/ioredis && exec node --input-type=module --eval "$0" fixed.mjs "$@""#;
-    Drill::start("client", server, &["--fault", faults, "sh", "-c", shell, &source.replace(old, new)])
+    start_node_script(server, faults, &source.replace(old, new))
 }
 
 fn assert_fails_with(Outcome { passes, screen }: Outcome, texts: &[&str]) {

@@ -30,6 +30,12 @@ fn start(server: &Path, args: &str) -> Drill {
     Drill::start("client", server, &Vec::from_iter(args.split(' ')))
 }
 
+/// Drills a JavaScript module that runs in the folder of the wrappers for ioredis.
+fn start_node_script(server: &Path, faults: &str, script: &str) -> Drill {
+    let shell = r#"cd labs/clients/ioredis && exec node --input-type=module --eval "$0" script.mjs "$@""#;
+    Drill::start("client", server, &["--fault", faults, "sh", "-c", shell, script])
+}
+
 /// A row of the report.
 #[derive(Debug)]
 struct Row {

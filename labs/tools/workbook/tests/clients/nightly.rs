@@ -7,9 +7,10 @@ use std::process::Command;
 
 use serde_json::{Value, json};
 
-use crate::drills::{self, Drill};
+use crate::drills::{self, Drill, Outcome};
 use crate::{
     IOREDIS, PYTHON, Row, SHAPES, Symptom, assert_passes_all, installed, rows, run_pattern_tests, start,
+    start_node_script,
 };
 
 const TABLE: &str = "book/src/traces/measured/client-libraries.json";
@@ -85,6 +86,32 @@ fn the_safe_retry_cannot_write_while_its_slot_migrates() {
     let args = format!("--shape cluster --fault migration {PYTHON} labs/clients/redis-py/safe_retry.py");
     let screen = start(&server, &args).finish().screen;
     assert_matches!(rows(&screen)[..], [Row { passes: false, twice: 0, .. }], "{screen}");
+}
+
+/// The table below shows that the same client does not recover by itself.
+#[test]
+#[ignore = "needs ioredis, and waits for a real failover"]
+fn default_ioredis_recovers_once_the_old_master_closes_its_connection() {
+    let Some(server) = installed(IOREDIS).and(drills::redis()) else { return };
+    let script = r#"
+        import { Redis } from "ioredis";
+        import { serve } from "./wrapper.mjs";
+        await serve((sentinels) => {
+          const client = new Redis({ sentinels, name: "mymaster" });
+          const increment = client.incr.bind(client);
+          client.incr = (key) => increment(key).catch(async (error) => {
+            if (error.message.startsWith("READONLY")) {
+              const operator = new Redis(client.stream.remotePort, client.stream.remoteAddress);
+              await operator.client("KILL", "TYPE", "normal");
+              operator.disconnect();
+            }
+            throw error;
+          });
+          return client;
+        });"#;
+    let Outcome { passes, screen } = start_node_script(&server, "planned", script).finish();
+    assert!(passes, "{screen}");
+    assert_matches!(rows(&screen)[..], [Row { errors: 1.., .. }], "{screen}");
 }
 
 #[test]
