@@ -85,9 +85,11 @@ impl Answers {
         let mut answers = Answers::default();
         for lab in &repo.labs {
             let source = lab.solution.join("src");
-            let starter = repo.design_task(lab)?.and_then(|task| task.starter).unwrap_or_default();
-            for file in formats::lab_files::rust_sources(&repo.path(&lab.solution)) {
-                let path = source.join(file);
+            let task = repo.design_task(lab)?.unwrap_or_default();
+            let starter = task.starter.as_deref().unwrap_or_default();
+            let sources = formats::lab_files::rust_sources(&repo.path(&lab.solution));
+            let worked_designs = task.worked_designs().map(|file| lab.solution.join(file));
+            for path in sources.iter().map(|file| source.join(file)).chain(worked_designs) {
                 let text = files::read(&repo.path(&path))?;
                 for region in region::parse(&path, &text)? {
                     let body = region.body(&text);

@@ -113,6 +113,12 @@ pub fn stage_section(chapter: &str, stage: &str) -> String {
     format!("{chapter}-{}", stage.to_lowercase().replace(' ', "-"))
 }
 
+/// The section of the book for the stage with this number of the design task whose section is `chapter`.
+pub fn design_stage_section(chapter: &str, number: usize) -> String {
+    let page = chapter.split_once('#').map_or(chapter, |(page, _)| page);
+    format!("{page}#stage-{number}")
+}
+
 fn is_zero(points: &u64) -> bool {
     *points == 0
 }

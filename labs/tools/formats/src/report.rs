@@ -124,6 +124,9 @@ pub struct Design {
     /// return.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rule: Option<String>,
+    /// The number of the first stage that fails, from 1, if the design is not safe or not live.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub stage: Option<usize>,
 }
 
 impl Design {

@@ -1,10 +1,11 @@
 //! The exercises of a chapter: `solutions/*/exercises/N.M.toml`.
 //!
-//! A design task is declared like an exercise, but has a `world` and no points. Its starter is `N.M.rs`.
+//! A design task is declared like an exercise, but has a `world` and no points. Its starter is `N.M.rs`,
+//! and the worked design of its second stage is `N.M-stage-2.rs`.
 //! An exercise with a file `redis-7.0/N.M.toml` is a [`Bug`] to fix.
 
 use std::collections::BTreeMap;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use formats::files;
 use formats::region::{self, Region};
@@ -98,6 +99,16 @@ impl Exercise {
         }
         let todo = format!("todo!(\"lab {}\")", self.id);
         Program::of(&self.id.to_string()).map(|program| program.starter(&todo)).unwrap_or(todo)
+    }
+
+    /// The topics of a design task's named stages, in order.
+    pub fn stages(&self) -> impl Iterator<Item = &Topic> {
+        self.topics.iter().filter(|topic| topic.stage.is_some())
+    }
+
+    /// The files of the worked designs of these stages, relative to the solution's folder.
+    pub fn worked_designs(&self) -> impl Iterator<Item = PathBuf> {
+        (1..=self.stages().count()).map(|stage| format!("exercises/{}-stage-{stage}.rs", self.id).into())
     }
 
     /// How early the exercise is suggested.

@@ -11,13 +11,15 @@ pub struct Topic {
     pub function: Option<String>,
     /// The rule, in a few words. A topic without one is about the whole function.
     pub rule: Option<String>,
+    /// In a design task, the number of the stage that the topic is about. The `rule` is then the stage's name.
+    pub stage: Option<usize>,
     /// The names of the known mistakes that this topic explains.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub mistakes: Vec<String>,
     /// An unknown mistake belongs to the first topic that has a text from its failure here.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub cases: Vec<String>,
-    /// A nudge, the rule, and a sketch.
+    /// A nudge, the rule, and a sketch or, for a design, the technique.
     pub hints: Vec<String>,
 }
 

@@ -4,6 +4,7 @@
 //!
 //! - A solution's source is like its starter, but with a sealed body in place of each `todo!` (see
 //!   [`crate::handout`]). The unit tests in it are left out, because they give answers away.
+//! - The worked designs of a design task are sealed in the same way.
 //! - Of a solution's integration tests, only `score.rs` is kept. The others may contain complete answers, as
 //!   in chapter 10.
 //! - Known mistakes keep their names and explanations, but not their code, which is nearly right. Mistakes
@@ -17,6 +18,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
 use formats::{files, lab_files, region, seals};
+use lessons::exercises::Exercise;
 use lessons::labs::Lab;
 use lessons::{promises, terminal_experiments};
 use repository::Repo;
@@ -89,14 +91,16 @@ fn solution(
     count: &mut Count,
 ) -> Result<()> {
     let sources = formats::lab_files::rust_sources(&repo.path(&lab.solution));
+    let worked_designs: Vec<PathBuf> =
+        repo.design_task(lab)?.iter().flat_map(Exercise::worked_designs).collect();
     for path in tracked.iter().filter(|path| path.starts_with(&lab.solution)) {
         let inside = path.strip_prefix(&lab.solution)?;
         let is_source = sources.iter().any(|file| Path::new("src").join(file) == inside);
+        let has_answers =
+            is_source && !lab_files::is_for_tests(inside) || worked_designs.iter().any(|file| file == inside);
         let change = match inside.components().next() {
             _ if !repo.path(path).is_file() => None,
-            _ if is_source && !lab_files::is_for_tests(inside) => {
-                Some(sealed(path, &files::read(&repo.path(path))?, count)?)
-            }
+            _ if has_answers => Some(sealed(path, &files::read(&repo.path(path))?, count)?),
             // The score's shim is added later, with the generated files.
             Some(folder) if ["src", "tests"].iter().any(|name| folder.as_os_str() == *name) => None,
             _ if inside.starts_with(lessons::patches::FOLDER) => None,

@@ -125,8 +125,7 @@ pub(crate) fn solution(repo: &Repo, name: LabName, gives_up: GivesUp<'_>) -> Res
                  To see the answer anyway: cargo workbook solution {id} --give-up"
             );
         };
-        may_give_up(repo, key)?;
-        Progress::edit(repo, |progress| progress.exercise(id).gave_up = true)?;
+        give_up(repo, id, key)?;
     }
     let path = lab.solution.join(&exercise.file);
     say!("\n  {} {}, {}\n", exercise.id, exercise.title, repository::here().show(&path));
@@ -134,6 +133,12 @@ pub(crate) fn solution(repo: &Repo, name: LabName, gives_up: GivesUp<'_>) -> Res
         println!("{}\n", region::reindent(&function, "      ").trim_end());
     }
     Ok(())
+}
+
+/// Records that the learner has given up on this exercise, if that is allowed.
+pub(crate) fn give_up(repo: &Repo, id: ExerciseId, key: Option<&str>) -> Result<()> {
+    may_give_up(repo, key)?;
+    Progress::edit(repo, |progress| progress.exercise(id).gave_up = true).map(drop)
 }
 
 /// Checks that the learner may give up, which only a handout restricts.
@@ -220,7 +225,7 @@ fn functions_of(repo: &Repo, path: &Path, id: ExerciseId) -> Result<Vec<String>>
 
 /// A full diff: lines only in `old` are red and start with `-`, lines only in `new` are green and start with
 /// `+`.
-fn line_diff(old: &str, new: &str) -> Vec<String> {
+pub(crate) fn line_diff(old: &str, new: &str) -> Vec<String> {
     if old == new {
         return old.lines().map(|line| format!("  {line}")).collect();
     }

@@ -1,4 +1,4 @@
-//! The hints for a design: about the rule that it breaks, or else about the cost that is over its budget.
+//! The hints for a design: about its first red stage, the rule that it breaks, or the cost that is too high.
 
 use formats::report::{Design, Report};
 use lessons::exercises::Exercise;
@@ -21,10 +21,10 @@ const COMMON: [Common; 3] = [
         hints: [
             "The verdict names the commonest kind of message, and the method that sent most of them. Where \
              does that method send it?",
-            "If the method is `message`: can a message cause a reply that causes the same message again, also \
-             when it arrives twice? If it is `alarm`: how often does the alarm fire, and how many messages \
-             does it send each time?",
-            "Which condition should stop these messages, and does it ever become true in the verdict's run?",
+            "Every exchange must end, also if a message arrives twice. It does not if a reply causes the same \
+             request again, or if each copy of a message starts a chain of its own.",
+            "Repeat a message only from the alarm, at a fixed interval, and send one in reply only if the \
+             receiver has learned something new or has been asked.",
         ],
     },
     Common {
@@ -32,8 +32,10 @@ const COMMON: [Common; 3] = [
         about: "determinism",
         hints: [
             "What does your design read besides its own state, its disk and the arguments of a call?",
-            "Does any value outlive a run, such as a static variable, or come from the computer's clock?",
-            "Does the order of your messages or reports depend on the order of a hash map or a hash set?",
+            "The same calls must have the same effects, in the same order. So no value may outlive a run, or \
+             come from the computer's clock.",
+            "Keep all state in your process and on its disk, take time and random numbers from `io`, and use \
+             ordered maps and sets instead of hashed ones.",
         ],
     },
     Common {
@@ -41,21 +43,25 @@ const COMMON: [Common; 3] = [
         about: "the call that failed",
         hints: [
             "What does the verdict say ended the run, and which call was your design handling then?",
-            "What does that call assume about its state and its input? Is that still true after a restart, \
-             or for a message that arrives late?",
-            "Can an index be out of range there, a value be missing, or a subtraction go below zero? Does \
-             every loop and every recursion end?",
+            "A call must handle any message in any state, because a message can arrive late, twice, or after \
+             a restart.",
+            "Check a message before you use it, and ignore one that does not fit your state. Look for an index \
+             that is out of range, a missing value, a subtraction below zero, and a loop that does not end.",
         ],
     },
 ];
 
-/// The topic of the failure that the last verdict on this design has explained.
+/// The topic of the failure that the last verdict on this design has explained. The starter has no verdict,
+/// and fails the first stage.
 pub(crate) fn topic(repo: &Repo, lab: &Lab, exercise: &Exercise) -> Option<Topic> {
+    if !repo.is_written(lab, exercise) {
+        return exercise.stages().next().cloned();
+    }
     let design = Report::read(&repo.last_score(lab))?.task?;
     select(&exercise.topics, &design).filter(|_| design.id == exercise.id)
 }
 
-fn select(topics: &[Topic], Design { stars, rule, .. }: &Design) -> Option<Topic> {
+fn select(topics: &[Topic], Design { stars, rule, stage, .. }: &Design) -> Option<Topic> {
     if stars.safe && stars.live {
         let exceeded = stars.costs.iter().find(|cost| cost.yours > cost.most)?;
         return topics.iter().find(|topic| topic.matches(&exceeded.name)).cloned();
@@ -64,6 +70,9 @@ fn select(topics: &[Topic], Design { stars, rule, .. }: &Design) -> Option<Topic
     if let Some(common) = COMMON.iter().find(|common| common.rule == rule) {
         let hints = common.hints.map(String::from).into();
         return Some(Topic { rule: Some(common.about.into()), hints, ..Topic::default() });
+    }
+    if let Some(topic) = topics.iter().find(|topic| topic.stage.is_some() && topic.stage == *stage) {
+        return Some(topic.clone());
     }
     let is_about_cost = |topic: &Topic| stars.costs.iter().any(|cost| topic.matches(&cost.name));
     topics.iter().find(|topic| topic.matches(rule) && !is_about_cost(topic)).cloned()
@@ -126,6 +135,21 @@ mod tests {
         for Common { rule, about, .. } in COMMON {
             assert_eq!(selected(false, Some(rule)).unwrap(), about);
         }
+    }
+
+    #[test]
+    fn the_hints_follow_the_first_red_stage_unless_any_design_can_have_its_failure() {
+        let topics = [
+            Topic { rule: Some("epochs".into()), cases: vec!["epoch".into()], ..Topic::default() },
+            Topic { rule: Some("a split".into()), stage: Some(1), ..Topic::default() },
+        ];
+        let selected = |stage, rule: &str| {
+            let design = Design { stage: Some(stage), rule: Some(rule.into()), ..Design::default() };
+            select(&topics, &design).unwrap().name()
+        };
+        assert_eq!(selected(1, "Never two leaders in one epoch."), "a split");
+        assert_eq!(selected(2, "Never two leaders in one epoch."), "epochs");
+        assert_eq!(selected(1, Design::BOUNDED_MESSAGES), "the limit on messages");
     }
 
     #[test]

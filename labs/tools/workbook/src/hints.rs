@@ -2,6 +2,7 @@
 
 use anyhow::{Context, Result};
 use colored::Colorize;
+use formats::catalog::design_stage_section;
 use formats::region;
 use formats::report::Report;
 use lessons::exercise_id::ExerciseId;
@@ -17,8 +18,8 @@ use crate::score::score_unscored;
 use crate::{design_hints, next, overview};
 
 const HINTS: [&str; 3] = ["A nudge", "The rule", "A sketch"];
-/// The labels of a design task's hints. They are questions, because a design has no rule except its promise.
-const QUESTIONS: [&str; 3] = ["A question", "A second question", "A third question"];
+/// A design has no body to sketch, so its last hint names a technique.
+const DESIGN_HINTS: [&str; 3] = ["A nudge", "The rule", "The technique"];
 
 /// Shows one more hint, or `all` of them. For a lab, shows those of its next exercise.
 pub(crate) fn hint(repo: &Repo, name: Option<LabName>, all: bool) -> Result<()> {
@@ -66,7 +67,7 @@ pub(crate) fn hint(repo: &Repo, name: Option<LabName>, all: bool) -> Result<()> 
     } else if topic.is_none() && progress.unscored(repo, &lab)?.contains(&id) {
         say!("  No score is stored for your code. To see whether it passes: cargo workbook score {id}\n");
     }
-    let labels = if exercise.world.is_some() { QUESTIONS } else { HINTS };
+    let labels = if exercise.world.is_some() { DESIGN_HINTS } else { HINTS };
     let about = topic.as_ref().map(Topic::name).filter(|name| !name.is_empty());
     let about = about.map_or(String::new(), |name| format!("About {name}: "));
     for (number, text) in hints.iter().take(shown).enumerate() {
@@ -78,6 +79,10 @@ pub(crate) fn hint(repo: &Repo, name: Option<LabName>, all: bool) -> Result<()> 
     }
     if shown < count {
         say!("  Hints left: {}. Try this one first, then run: cargo workbook hint {id}\n", count - shown);
+    } else if let Some(stage) = topic.and_then(|topic| topic.stage) {
+        let section = design_stage_section(&exercise.chapter, stage);
+        say!("  That was the last hint. The book explains the rest: {}", repo.book().url(&section));
+        say!("  To see a worked design: cargo workbook solution {id} --stage {stage} --give-up\n");
     } else {
         say!(
             "  That was the last hint. The book explains the rest: {}\n",

@@ -17,6 +17,7 @@ mod quiz;
 mod score;
 mod show;
 mod watch;
+mod worked_design;
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -101,6 +102,9 @@ enum Task {
     Solution {
         /// The exercise
         exercise: LabName,
+        /// For a design task: show what this stage's design adds to the previous one
+        #[arg(long, value_name = "NUMBER")]
+        stage: Option<usize>,
         /// Show it even if the exercise does not pass
         #[arg(long)]
         give_up: bool,
@@ -204,8 +208,12 @@ fn run(repo: &Repo, task: Option<Task>) -> Result<bool> {
         Some(Task::Show { exercise, all, open }) => show::show(repo, exercise, all, open).map(done),
         Some(Task::Hint { exercise, all }) => hints::hint(repo, exercise, all).map(done),
         Some(Task::Reset { what, yes }) => answers::reset(repo, what, yes).map(done),
-        Some(Task::Solution { exercise, give_up, key }) => {
-            answers::solution(repo, exercise, give_up.then_some(key.as_deref())).map(done)
+        Some(Task::Solution { exercise, stage, give_up, key }) => {
+            let gives_up = give_up.then_some(key.as_deref());
+            match stage {
+                Some(stage) => worked_design::show(repo, exercise, stage, gives_up).map(done),
+                None => answers::solution(repo, exercise, gives_up).map(done),
+            }
         }
         Some(Task::Diff { lab, starter, give_up, key }) => {
             let other =

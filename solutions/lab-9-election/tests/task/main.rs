@@ -14,11 +14,22 @@ use core_types::Rng;
 use design::launch;
 use solution_9::task::Process as Reference;
 use storm::Star::{Lean, Live, Safe};
-use storm::answers::{compare, loses, loses_when_aimed, loses_when_long, loses_when_targeted};
+use storm::answers::stages::pass_every_stage;
+use storm::answers::{compare, judged, loses, loses_when_aimed, loses_when_long, loses_when_targeted};
 use storm::tasks::lossless_failover::LosslessFailoverWorld;
-use storm::{End, Lost, Request, World, judge, run};
+use storm::{End, Lost, World, run};
 use trace::Kind;
 use votes::{Process as Votes, *};
+
+#[test]
+fn correct_designs_pass_every_stage() {
+    pass_every_stage::<LosslessFailoverWorld>(&[
+        ("the reference", launch::<Reference>),
+        ("votes", launch::<Votes<NONE>>),
+        ("sold with the next beat", launch::<Votes<ON_THE_BEAT>>),
+        ("a majority for each ticket", launch::<vote_per_ticket::Process>),
+    ]);
+}
 
 #[test]
 fn each_faulty_design_fails_the_expected_criterion() {
@@ -71,8 +82,7 @@ fn aimed_faults_find_bugs_that_the_other_storms_miss() {
 
 #[test]
 fn saves_on_every_heartbeat_do_not_hide_an_old_vote() {
-    let request = Request { seeds: 200, only: None, until: None };
-    let judgement = judge::<LosslessFailoverWorld>(launch::<Votes<OLD_VOTE_COUNTS>>, request, &mut |_| ());
+    let judgement = judged::<LosslessFailoverWorld>(launch::<Votes<OLD_VOTE_COUNTS>>);
     let shown = judgement.shown.expect("a ticket is sold twice");
     let timeline = shown.story.to_text();
     assert!(timeline.lines().any(|line| line.contains("sent at") && line.contains("Vote {")), "{timeline}");

@@ -9,7 +9,7 @@ use formats::report::{CURRENT_LAB, Design, Diagnosis, HISTORY, Report, Score, St
 
 use crate::error::Error;
 use crate::screen::{Row, Screen};
-use crate::verdict::Outcome;
+use crate::verdict::{FailedStage, Outcome};
 use crate::{settings, snapshot};
 
 /// Writes the result to `SCORE_JSON`, or else to `target/score/lab-N.json`, where `cargo workbook` finds it.
@@ -80,6 +80,15 @@ fn design(Row { exercise, outcome, .. }: &Row) -> Design {
         Outcome::Judged(stars, verdict) => (stars.clone(), verdict.as_ref()),
         _ => (Stars::default(), None),
     };
-    let rule = verdict.filter(|_| !(stars.safe && stars.live)).map(|verdict| verdict.rule.clone());
-    Design { id: exercise.id.clone(), title: exercise.title.clone(), state: outcome.state(), stars, rule }
+    let verdict = verdict.filter(|_| !stars.is_enough());
+    let rule = verdict.map(|verdict| verdict.rule.clone());
+    let stage = verdict.and_then(|verdict| verdict.stage.as_ref()).map(FailedStage::number);
+    Design {
+        id: exercise.id.clone(),
+        title: exercise.title.clone(),
+        state: outcome.state(),
+        stars,
+        rule,
+        stage,
+    }
 }

@@ -3,13 +3,13 @@
 use core_types::Broken;
 use formats::report::{Cost, Stars};
 use formats::run::OVER_BUDGET;
-use storm::{Figure, Judgement, Request, Shown};
+use storm::{Figure, Judgement, RedStage, Request, Shown};
 use trace::Kind;
 
 use crate::child::Job;
 use crate::compare::{self, Gutter, Timeline, Window};
 use crate::panic::Panic;
-use crate::verdict::Verdict;
+use crate::verdict::{FailedStage, Verdict};
 use crate::{runs, sleep, source};
 
 /// How a design is judged.
@@ -49,7 +49,7 @@ pub(crate) fn judge(
     let seeds = job.storms.unwrap_or(storm::DEFAULT_SEEDS);
     let request = Request { seeds, only: job.seed, until: job.until.map(|call| call as u64) };
     let judgement = (task.judge)(request, begin);
-    let Judgement { safe, live, lean, figures, progress, shown, is_repeatable, .. } =
+    let Judgement { safe, live, lean, figures, progress, stage, shown, is_repeatable, .. } =
         if task.declares_static() { judgement.with_static() } else { judgement };
     let costs = figures.into_iter().map(|(Figure { name, unit, most, reference }, yours)| Cost {
         name: name.into(),
@@ -65,7 +65,7 @@ pub(crate) fn judge(
             _ => verdict(&shown),
         };
         runs::keep(id, &verdict, &shown.story, None, &shown.violation);
-        Verdict { is_nondeterministic: !is_repeatable, ..verdict }
+        Verdict { is_nondeterministic: !is_repeatable, stage: stage.map(failed_stage), ..verdict }
     });
     match progress {
         Some(progress) => {
@@ -73,6 +73,11 @@ pub(crate) fn judge(
         }
         None => (stars, verdict),
     }
+}
+
+fn failed_stage(RedStage { name, passed, total }: RedStage) -> FailedStage {
+    let passed = passed.into_iter().map(String::from).collect();
+    FailedStage { name: name.into(), passed, total, edge_cases_left: 0 }
 }
 
 fn sleep_verdict() -> Verdict {

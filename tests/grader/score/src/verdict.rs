@@ -67,23 +67,28 @@ pub(crate) struct Verdict {
     pub(crate) is_nondeterministic: bool,
     /// Whether the answer panicked because it subtracted raw times after the clock was set back.
     pub(crate) is_clock_overflow: bool,
-    /// Where the exercise fails, if it is a whole program.
+    /// Where the exercise fails, if it is a whole program or a design.
     pub(crate) stage: Option<FailedStage>,
 }
 
-/// The first stage that a program fails, or else the stage of its first failing edge case.
+/// The first stage that a design or a program fails, or else the stage of a program's first failing edge case.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct FailedStage {
     pub(crate) name: String,
     /// The names of the stages before it.
     pub(crate) passed: Vec<String>,
-    /// How many stages the program has.
+    /// How many stages there are.
     pub(crate) total: usize,
     /// How many edge cases of all stages fail. It is 0 until all stages work, because none is played before.
     pub(crate) edge_cases_left: usize,
 }
 
 impl FailedStage {
+    /// The number of the stage, from 1.
+    pub(crate) fn number(&self) -> usize {
+        self.passed.len() + 1
+    }
+
     /// Says how many edge cases fail, if all stages work.
     pub(crate) fn remainder(&self) -> Option<String> {
         match self.edge_cases_left {
@@ -97,7 +102,7 @@ impl FailedStage {
 impl fmt::Display for FailedStage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let prefix = if self.edge_cases_left > 0 { "an edge case in " } else { "" };
-        write!(f, "{prefix}stage {} of {}: {}", self.passed.len() + 1, self.total, self.name)
+        write!(f, "{prefix}stage {} of {}: {}", self.number(), self.total, self.name)
     }
 }
 

@@ -1,6 +1,8 @@
 //! Assertions for testing a design task with known answers.
 
+pub mod figure;
 pub mod planted;
+pub mod stages;
 mod verdict_check;
 
 use std::fs;
@@ -10,11 +12,19 @@ use std::path::Path;
 use design::Launch;
 use serde_json::json;
 
-use crate::{AIMED, DEFAULT_SEEDS, FIRST_TARGETED, Judgement, LONG, Request, Star, World, judge};
+use crate::judge::judge_without_stages;
+use crate::{AIMED, ALL_FAULTS, DEFAULT_SEEDS, FIRST_TARGETED, Judgement, LONG, Request, Star, World, judge};
 
-fn judged<W: World>(launch: Launch<W::Task>) -> Judgement {
+/// The stars of an answer, with the verdict that it gets once it passes the named stages.
+///
+/// # Panics
+/// If the answer is not deterministic, or if it is safe and live but fails a stage.
+pub fn judged<W: World>(launch: Launch<W::Task>) -> Judgement {
     let judgement =
-        judge::<W>(launch, Request { seeds: DEFAULT_SEEDS, only: None, until: None }, &mut |_| ());
+        judge_without_stages::<W>(launch, Request { seeds: DEFAULT_SEEDS, only: None, until: None });
+    if judgement.live {
+        stages::assert_first_red_stage::<W>("a correct answer", launch, 0, ALL_FAULTS);
+    }
     assert!(judgement.is_repeatable, "a known answer must be deterministic\n{}", verdict(&judgement));
     judgement
 }
@@ -158,12 +168,17 @@ pub fn compare<W: World>(file: &str, title: &str, answers: &[(&str, Launch<W::Ta
         "{{\n  \"kind\": \"table\",\n  \"title\": {},\n  \"columns\": [\n{columns}\n  ],\n  \"rows\": [\n{rows}\n  ]\n}}\n",
         json!(title)
     );
+    assert_recorded(file, &table);
+}
+
+/// Compares `text` with `book/src/traces/designs/FILE.json`. With `STORM_RECORD=1`, it writes that file first.
+fn assert_recorded(file: &str, text: &str) {
     let path = Path::new(env!("CARGO_MANIFEST_DIR"))
         .join("../../../book/src/traces/designs")
         .join(format!("{file}.json"));
     if std::env::var_os("STORM_RECORD").is_some() {
-        fs::write(&path, &table).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
+        fs::write(&path, text).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
     }
     let known = fs::read_to_string(&path).unwrap_or_default().replace("\r\n", "\n");
-    assert_eq!(known, table, "{file}.json is out of date: STORM_RECORD=1 regenerates it");
+    assert_eq!(known, text, "{file}.json is out of date: STORM_RECORD=1 regenerates it");
 }

@@ -10,9 +10,9 @@ use crate::cost::flood::is_flood;
 use crate::rounds::{Rounds, run_random};
 use crate::run::fault_log::Miss;
 use crate::run::{End, Run, run};
-use crate::runner::{AnyRequest, Played, Runner, fails, is_unsafe};
+use crate::runner::{AnyRequest, Played, Runner, Storm, fails, is_unsafe};
 use crate::search::Space;
-use crate::{Act, FIRST_TARGETED, LONG, Progress, Small, Timed, World, summary};
+use crate::{Act, FIRST_TARGETED, LONG, Progress, RedStage, Small, Timed, World, stages, summary};
 
 /// A cost of a design, averaged over all runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -49,10 +49,12 @@ pub struct Judgement {
     pub lean: bool,
     /// The costs, if any run completed.
     pub figures: Vec<(Figure, u64)>,
-    /// How many random storms were run and have passed. `None` in a replay, and if a design has passed the
-    /// usual number of them.
+    /// How many random storms were run and have passed. `None` in a replay, if a design has passed the usual
+    /// number of them, and while a named stage fails: a correct step can lower the count then.
     pub progress: Option<Progress>,
-    /// The run that explains the first missing star.
+    /// The first stage that fails, if *safe* or *live* is missing. `None` in a replay.
+    pub stage: Option<RedStage>,
+    /// The run that explains that stage, or else the first missing star.
     pub shown: Option<Box<Shown>>,
     /// Whether each storm that was repeated gave the same run. If not, a replay may end differently.
     pub is_repeatable: bool,
@@ -92,11 +94,18 @@ const FURTHER_UNSAFE: usize = 30;
 ///
 /// It is generic, so the code that plays a world is compiled only for the lab that judges it.
 pub fn judge<W: World>(launch: Launch<W::Task>, request: Request, begin: &mut dyn FnMut(u64)) -> Judgement {
-    with_runner::<W, _>(launch, |runner| award_stars(runner, request, begin))
+    with_runner::<W, _>(launch, |runner| award_stars(&runner, request, begin))
+}
+
+/// Like [`judge`], but a verdict always comes from the storms that decide the stars.
+pub(crate) fn judge_without_stages<W: World>(launch: Launch<W::Task>, request: Request) -> Judgement {
+    with_runner::<W, _>(launch, |runner| {
+        award_stars(&Runner { stages: Vec::new(), ..runner }, request, &mut |_| ())
+    })
 }
 
 /// Calls `then` with the runner for this world and design.
-pub(crate) fn with_runner<W: World, T>(launch: Launch<W::Task>, then: impl FnOnce(&Runner<'_>) -> T) -> T {
+pub(crate) fn with_runner<W: World, T>(launch: Launch<W::Task>, then: impl FnOnce(Runner<'_>) -> T) -> T {
     let runner = Runner {
         figures: W::FIGURES,
         names: (0..W::MEMBERS).map(W::name).collect(),
@@ -127,9 +136,14 @@ pub(crate) fn with_runner<W: World, T>(launch: Launch<W::Task>, then: impl FnOnc
                 })
             },
         },
+        stages: W::STAGES.iter().map(|stage| stage.name).collect(),
+        staged: &|seed, until, begin| {
+            let (run_seed, schedule) = stages::schedule::<W>(launch, seed, until, begin)?;
+            Some(Storm { seed, run_seed, schedule: untyped(&schedule) })
+        },
         play: &|seed, schedule, until, trace| run::<W>(launch, seed, &typed(schedule), until, trace),
     };
-    then(&runner)
+    then(runner)
 }
 
 fn typed<R: Clone + 'static>(schedule: &[Timed<AnyRequest>]) -> Vec<Timed<R>> {
@@ -143,7 +157,8 @@ pub(crate) fn untyped<R: Clone + 'static>(schedule: &[Timed<R>]) -> Vec<Timed<An
 
 fn award_stars(runner: &Runner<'_>, request: Request, begin: &mut dyn FnMut(u64)) -> Judgement {
     if let (Some(seed), Some(until)) = (request.only, request.until) {
-        return Judgement::failed(runner.show(&runner.storm(seed, begin), Some(until)));
+        let storm = (runner.staged)(seed, Some(until), begin).unwrap_or_else(|| runner.storm(seed, begin));
+        return Judgement::failed(runner.show(&storm, Some(until)));
     }
     let seeds = request.only.map_or(0..request.seeds, |seed| seed..seed + 1);
     let runs = run_random(runner, seeds, begin);
@@ -154,19 +169,33 @@ fn award_stars(runner: &Runner<'_>, request: Request, begin: &mut dyn FnMut(u64)
     let figures = averages(runner.figures, &runs);
     let mut rounds = Rounds::after(runner, runs, request.only.is_some(), begin);
     if let Some((storm, run)) = rounds.first_failure() {
+        // An unsafe run stops before the deadlines, so a design that is not safe cannot earn *live* either.
+        let safe = !is_unsafe(&run.end);
+        let has_stages = request.only.is_none() && !runner.stages.is_empty();
+        let (stage, failures) = has_stages.then(|| runner.first_red_stage(0, begin)).unzip();
+        let failures = failures.unwrap_or_default();
+
+        // The verdict is about the first red stage. If that is the last one, it is about the missing star.
+        let (storm, run) = failures.last().map_or((storm, run), |(storm, run)| (storm, run));
         let is_repeatable = is_repeatable && runner.is_repeatable(storm, run, begin);
         let (seed, end) = (storm.seed, run.end.clone());
-        // Aimed storms are small, so look among them. They only explain the failure, and affect no star.
-        let searches_on = request.only.is_none() && !LONG.contains(&seed) && !is_flood(&end);
-        let budget = if searches_on { FURTHER_CALLS.min(2 * rounds.effort) } else { 0 };
-        let further = runner.search(&mut rounds.search, budget, FURTHER_UNSAFE, begin);
-        let Rounds { random, targeted, aimed, long, .. } = &rounds;
-        let shown = runner.shortest_failure(&end, &[random, targeted, aimed, &further, long], begin);
-        // An unsafe run stops before the deadlines, so a design that is not safe cannot earn *live* either.
+        let is_last_stage = failures.is_empty();
+        let shown = if is_last_stage {
+            // Aimed storms are small, so look among them. They only explain the failure, and affect no star.
+            let searches_on = request.only.is_none() && !LONG.contains(&seed) && !is_flood(&end);
+            let budget = if searches_on { FURTHER_CALLS.min(2 * rounds.effort) } else { 0 };
+            let further = runner.search(&mut rounds.search, budget, FURTHER_UNSAFE, begin);
+            let Rounds { random, targeted, aimed, long, .. } = &rounds;
+            runner.shortest_failure(&end, &[random, targeted, aimed, &further, long], begin)
+        } else {
+            runner.shortest_failure(&end, &[&failures], begin)
+        };
+        let has_progress = request.only.is_none() && is_last_stage;
         return Judgement {
-            safe: !is_unsafe(&end),
-            figures: if fails(&end, None) { Vec::new() } else { figures },
-            progress: request.only.is_none().then(|| Progress::of(random, request.seeds, false)),
+            safe,
+            figures: if is_last_stage && !fails(&end, None) { figures } else { Vec::new() },
+            progress: has_progress.then(|| Progress::of(&rounds.random, request.seeds, false)),
+            stage,
             is_repeatable: is_repeatable && shown.is_some(),
             changed,
             first_failure: Some(seed),
@@ -190,6 +219,7 @@ fn award_stars(runner: &Runner<'_>, request: Request, begin: &mut dyn FnMut(u64)
         lean,
         figures,
         progress: progress.filter(|progress| !progress.is_usual()),
+        stage: None,
         shown,
         is_repeatable,
         changed,
@@ -242,6 +272,7 @@ impl Judgement {
             lean: false,
             figures: Vec::new(),
             progress: None,
+            stage: None,
             shown: Some(Box::new(shown)),
             is_repeatable: true,
             changed: None,

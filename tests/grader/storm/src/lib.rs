@@ -5,7 +5,8 @@
 //! small ones whose faults are [aimed](AIMED) at the design's own calls. It awards three stars: *safe*
 //! (nothing happened that must never happen), *live* (what must eventually happen did so by its deadline) and
 //! *lean* (costs are low). Each requires the earlier ones. For the first missing star, it looks for the
-//! failing run with the shortest verdict, or explains the cost.
+//! failing run with the shortest verdict, or explains the cost. While *safe* or *live* is missing, that run
+//! comes from the first [`Stage`] that the design fails.
 //!
 //! A learner can also write a storm, and run it as a [`test()`].
 //!
@@ -28,6 +29,7 @@ mod script;
 mod search;
 mod shortest_failure;
 mod shrink;
+mod stages;
 mod summary;
 mod targeted;
 pub mod tasks;
@@ -43,5 +45,6 @@ pub use rounds::DEFAULT_SEEDS;
 pub use run::{End, Meter, Run, run};
 pub use script::{Fault, Judged, Script, ScriptFor, report, test};
 pub use search::{AIMED, Limits, Small};
+pub use stages::{ALL_FAULTS, RedStage, Scenario, Stage};
 pub use targeted::{FIRST_TARGETED, LONG};
 pub use world::{Context, Line, Lost, Star, World};

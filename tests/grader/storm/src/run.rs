@@ -103,45 +103,7 @@ pub fn run<W: World>(
     until: Option<u64>,
     trace: Option<&mut Trace>,
 ) -> Run {
-    let names: Vec<String> = (0..W::MEMBERS).map(W::name).collect();
-    let mut play = Play::<W> {
-        launch,
-        seed,
-        until: until.unwrap_or(u64::MAX),
-        world: W::default(),
-        context: Context {
-            now: Millis::ZERO,
-            storm_end: if LONG.contains(&seed) { W::LONG_STORM } else { W::STORM },
-            is_targeted: seed >= FIRST_TARGETED,
-            is_aimed: AIMED.contains(&seed),
-            up: vec![false; W::MEMBERS],
-            still: vec![Millis::ZERO; W::MEMBERS],
-            paused_at: vec![Millis::ZERO; W::MEMBERS],
-            reports: 0,
-            meter: Meter::default(),
-            lines: vec![Line::default(); W::MEMBERS],
-            rng: Rng::new(seed ^ 0x5ca1_ab1e),
-            intents: Vec::new(),
-        },
-        hosts: (0..W::MEMBERS).map(|member| Host::new(seed, member)).collect(),
-        links: vec![0; W::MEMBERS * W::MEMBERS],
-        broken: Vec::new(),
-        queue: Queue::new(),
-        sequence: 0,
-        sum: 0,
-        order: 0,
-        idle_since: None,
-        calls: 0,
-        loop_crashes: Vec::new(),
-        ledger: Ledger::default(),
-        delays: BTreeMap::new(),
-        prints: Vec::new(),
-        fault_log: FaultLog::default(),
-        history: History::default(),
-        step: 0,
-        trace,
-        names,
-    };
+    let mut play = Play::<W>::new(launch, seed, until, trace);
     let end = match play.all(schedule) {
         Ok(()) => End::Kept,
         Err(end) => end,
@@ -186,6 +148,21 @@ pub fn run<W: World>(
     }
 }
 
+/// Runs the schedule until the time `now`, or until it fails, and returns the world in that state.
+pub(crate) fn rehearse<W: World>(
+    launch: Launch<W::Task>,
+    seed: u64,
+    schedule: &[Timed<RequestOf<W>>],
+    until: Option<u64>,
+    now: Millis,
+) -> W {
+    let mut play = Play::<W>::new(launch, seed, until, None);
+    play.plan(now, Event::EndOfRehearsal);
+    // The real run repeats any failure, and reports it.
+    let _ = play.all(schedule);
+    play.world
+}
+
 enum Event<R> {
     Request(Id, R),
     /// See [`Act::Stop`].
@@ -198,6 +175,7 @@ enum Event<R> {
     Wake(u64),
     Calm,
     End,
+    EndOfRehearsal,
 }
 
 struct Play<'t, W: World> {
@@ -229,7 +207,49 @@ struct Play<'t, W: World> {
     names: Vec<String>,
 }
 
-impl<W: World> Play<'_, W> {
+impl<'t, W: World> Play<'t, W> {
+    fn new(launch: Launch<W::Task>, seed: u64, until: Option<u64>, trace: Option<&'t mut Trace>) -> Self {
+        let names: Vec<String> = (0..W::MEMBERS).map(W::name).collect();
+        Play {
+            launch,
+            seed,
+            until: until.unwrap_or(u64::MAX),
+            world: W::default(),
+            context: Context {
+                now: Millis::ZERO,
+                storm_end: if LONG.contains(&seed) { W::LONG_STORM } else { W::STORM },
+                is_targeted: seed >= FIRST_TARGETED,
+                is_aimed: AIMED.contains(&seed),
+                up: vec![false; W::MEMBERS],
+                still: vec![Millis::ZERO; W::MEMBERS],
+                paused_at: vec![Millis::ZERO; W::MEMBERS],
+                reports: 0,
+                meter: Meter::default(),
+                lines: vec![Line::default(); W::MEMBERS],
+                rng: Rng::new(seed ^ 0x5ca1_ab1e),
+                intents: Vec::new(),
+            },
+            hosts: (0..W::MEMBERS).map(|member| Host::new(seed, member)).collect(),
+            links: vec![0; W::MEMBERS * W::MEMBERS],
+            broken: Vec::new(),
+            queue: Queue::new(),
+            sequence: 0,
+            sum: 0,
+            order: 0,
+            idle_since: None,
+            calls: 0,
+            loop_crashes: Vec::new(),
+            ledger: Ledger::default(),
+            delays: BTreeMap::new(),
+            prints: Vec::new(),
+            fault_log: FaultLog::default(),
+            history: History::default(),
+            step: 0,
+            trace,
+            names,
+        }
+    }
+
     fn all(&mut self, schedule: &[Timed<RequestOf<W>>]) -> Result<(), End> {
         if let Some(trace) = &mut self.trace {
             self.names.iter().for_each(|name| trace.host(name));
@@ -287,6 +307,7 @@ impl<W: World> Play<'_, W> {
                     self.perform()?;
                 }
                 Event::End => break,
+                Event::EndOfRehearsal => return Err(End::Stopped),
             }
         }
         self.world.end(&self.context).map_err(|lost| self.failed_check(lost))
@@ -311,7 +332,8 @@ impl<W: World> Play<'_, W> {
             | Event::Fault(..)
             | Event::Wake(_)
             | Event::Calm
-            | Event::End => true,
+            | Event::End
+            | Event::EndOfRehearsal => true,
         })
     }
 

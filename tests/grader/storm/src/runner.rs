@@ -27,13 +27,15 @@ const REPEAT_CALLS: u64 = 20_000;
 pub(crate) type AnyRequest = Rc<dyn Any>;
 /// [`run`](crate::run()) with a given world and design.
 type Play<'a> = dyn Fn(u64, &[Timed<AnyRequest>], Option<u64>, Option<&mut Trace>) -> Run + 'a;
+/// [`stages::schedule`](crate::stages::schedule) with a given world and design.
+type Staged<'a> = dyn Fn(u64, Option<u64>, &mut dyn FnMut(u64)) -> Option<Storm> + 'a;
 pub(crate) type Played = (Storm, Run);
 
 /// Everything that determines a run, besides the design.
 pub(crate) struct Storm {
     /// The seed with which a learner replays the storm.
     pub(crate) seed: u64,
-    /// The seed of the run's random numbers. It differs from `seed` only in an aimed storm.
+    /// The seed of the run's random numbers. It differs from `seed` only in an aimed storm and in a stage.
     pub(crate) run_seed: u64,
     pub(crate) schedule: Vec<Timed<AnyRequest>>,
 }
@@ -50,6 +52,9 @@ pub(crate) struct Runner<'a> {
     /// The number of long storms.
     pub(crate) long_runs: u64,
     pub(crate) space: Space,
+    /// The names of the stages.
+    pub(crate) stages: Vec<&'static str>,
+    pub(crate) staged: &'a Staged<'a>,
     pub(crate) play: &'a Play<'a>,
 }
 
@@ -70,6 +75,9 @@ pub(crate) fn is_unsafe(end: &End) -> bool {
 impl Runner<'_> {
     /// The storm with this seed. An aimed storm depends on the earlier ones, so these are run again.
     pub(crate) fn storm(&self, seed: u64, begin: &mut dyn FnMut(u64)) -> Storm {
+        if let Some(storm) = (self.staged)(seed, None, begin) {
+            return storm;
+        }
         if !AIMED.contains(&seed) {
             return Storm { seed, run_seed: seed, schedule: (self.draw)(seed) };
         }

@@ -101,8 +101,8 @@ fn timeline(shown: &Shown, is_whole: bool) -> String {
 /// unless [`lasting`](Fault::lasting) gives it a duration. The test fails if a crash never happens.
 pub struct Script<W: World> {
     seed: u64,
-    now: Millis,
-    schedule: Vec<Timed<RequestOf<W>>>,
+    pub(crate) now: Millis,
+    pub(crate) schedule: Vec<Timed<RequestOf<W>>>,
     /// The step that added each fault, by the fault's index in `schedule`.
     fault_steps: BTreeMap<usize, Step>,
     shows_whole_run: bool,
@@ -119,7 +119,7 @@ impl Fault<'_> {
 }
 
 impl<W: World> Script<W> {
-    fn new() -> Self {
+    pub(crate) fn new() -> Self {
         Script {
             seed: 0,
             now: Millis::ZERO,

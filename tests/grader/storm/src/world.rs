@@ -6,7 +6,7 @@ use core_types::{Broken, Millis, Rng};
 use design::{Id, Task};
 
 use crate::targeted::harden;
-use crate::{Evidence, Figure, Limits, Meter, Small, Timed};
+use crate::{Evidence, Figure, Limits, Meter, Small, Stage, Timed};
 
 /// What a design can earn.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -62,7 +62,7 @@ impl Lost {
 pub(crate) type RequestOf<W> = <<W as World>::Task as Task>::Request;
 
 /// The rules and the environment of a task. Each run has its own instance.
-pub trait World: Default {
+pub trait World: Default + 'static {
     /// The task that this world judges.
     type Task: Task;
 
@@ -84,6 +84,8 @@ pub trait World: Default {
     const LINE: Option<u64> = None;
     /// The costs that decide the *lean* star. [`World::figures`] returns one value for each.
     const FIGURES: &'static [Figure];
+    /// The stages that lead from the starter to a correct design, in order.
+    const STAGES: &'static [Stage<Self>] = &[];
     /// The limits of the search for aimed storms.
     const SEARCH: Limits;
     /// The member that no storm may crash, if there is one.

@@ -10,7 +10,7 @@ use formats::book_address::BookAddress;
 use formats::catalog::{Catalog, Exercise};
 use formats::report::{Cost, Star, Stars};
 
-use crate::verdict::{Outcome, Verdict};
+use crate::verdict::{FailedStage, Outcome, Verdict};
 
 /// One scored exercise.
 pub(crate) struct Row {
@@ -261,7 +261,7 @@ impl Screen<'_> {
         let _ = writeln!(out, "{}", line.trim_end());
     }
 
-    /// Prints the design's stars and, if it works, its costs.
+    /// Prints the design's stars, its stages and, if it works, its costs.
     fn task_lines(&self, out: &mut String, row: &Row) {
         let exercise = &row.exercise;
         let (stars, words, costs) = match &row.outcome {
@@ -303,6 +303,7 @@ impl Screen<'_> {
             words.dimmed()
         );
         if let Outcome::Judged(_, Some(verdict)) = &row.outcome {
+            verdict.stage.iter().for_each(|stage| stage_lines(out, stage));
             verdict.progress.lines().for_each(|line| indented(out, "            ", line));
         }
         for Cost { name, unit, yours, most, reference } in costs {
@@ -340,6 +341,14 @@ impl Screen<'_> {
             self.filtered_out, self.seconds
         );
     }
+}
+
+/// Lists a design's stages, up to the first one that fails.
+fn stage_lines(out: &mut String, stage: &FailedStage) {
+    for (number, name) in (1..).zip(&stage.passed) {
+        let _ = writeln!(out, "            {} stage {number} of {}: {name}", "✓".green().bold(), stage.total);
+    }
+    let _ = writeln!(out, "            {} {stage}", "✗".red().bold());
 }
 
 fn passed(row: &Row) -> bool {

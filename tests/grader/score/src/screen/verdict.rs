@@ -3,7 +3,7 @@
 use std::fmt::Write;
 
 use colored::Colorize;
-use formats::catalog::{Exercise, Promise, stage_section};
+use formats::catalog::{Exercise, Promise, design_stage_section, stage_section};
 
 use super::{Layout, Screen, field, indented};
 use crate::captured_output::{CapturedOutput, Case};
@@ -12,8 +12,9 @@ use crate::verdict::Verdict;
 
 /// With the header and the result line, a verdict of this many rows fits a terminal of 24.
 const MAX_ROWS: usize = 20;
-/// With the stars, the costs and the result line, a design's verdict of this many rows stays within 100.
-const MAX_DESIGN_ROWS: usize = 86;
+/// With the stars, the stages, the costs and the result line, a design's verdict of this many rows stays
+/// within 100.
+const MAX_DESIGN_ROWS: usize = 81;
 /// The most lines of context that an exercise's verdict can have.
 const MAX_CONTEXT: usize = 18;
 
@@ -78,7 +79,10 @@ impl Screen<'_> {
         let mut section = exercise.chapter.clone();
         if let Some(stage) = &verdict.stage {
             let _ = write!(heading, ", {stage}");
-            section = stage_section(&section, &stage.name);
+            section = match self.is_task(exercise) {
+                true => design_stage_section(&section, stage.number()),
+                false => stage_section(&section, &stage.name),
+            };
         }
         let _ = writeln!(out, "  {} {}", "✗".red().bold(), heading.bold());
         if let Some(stage) = &verdict.stage
@@ -86,7 +90,9 @@ impl Screen<'_> {
         {
             let progress = format!("all {} stages work; {remainder}", stage.total);
             self.paragraph(out, "So far", &progress, &progress);
-        } else if let Some(stage) = verdict.stage.as_ref().filter(|stage| !stage.passed.is_empty()) {
+        } else if let Some(stage) = verdict.stage.as_ref().filter(|stage| !stage.passed.is_empty())
+            && !self.is_task(exercise)
+        {
             let names = stage.passed.join(", ");
             self.paragraph(out, "Passed", &names.green().to_string(), &names);
         }

@@ -8,6 +8,7 @@ use std::cell::Cell;
 use core_types::Millis;
 use design::Launch;
 
+use super::stages::pass_every_stage;
 use crate::judge::with_runner;
 use crate::rounds::{Rounds, run_random};
 use crate::run::{End, mix};
@@ -46,7 +47,7 @@ pub fn timer() -> Millis {
     TIMER.get()
 }
 
-/// Asserts that the design is safe and live without a bug, and is judged as expected with each of `bugs`.
+/// Asserts that the design is safe and live and passes every stage without a bug, and is judged as expected with each of `bugs`.
 ///
 /// Whether a storm finds a bug can depend on the design's timing, so each bug gets one of the `timers`. With
 /// `STORM_ALL_TIMERS=1`, each is tried with all three. `STORM_BUG=text` selects bugs by a part of their name.
@@ -78,6 +79,9 @@ pub fn are_caught<W: World>(launch: Launch<W::Task>, timers: [u64; 3], bugs: &[(
             if !is_expected {
                 wrong.push(format!("{line}\n  expected: {expected:?}"));
             }
+            if bug == NO_BUG {
+                pass_every_stage::<W>(&[(&line, launch)]);
+            }
             // A misspelt name plants nothing, which would pass for a harmless bug.
             if bug != NO_BUG && !IS_REACHED.get() {
                 wrong.push(format!("{line}\n  but the design never calls `has` with this name"));
@@ -108,8 +112,8 @@ fn timer_of(bug: &str, timers: [u64; 3]) -> u64 {
 /// The seed and the end of the storm that costs the design a star. Preparing a verdict would take longer.
 fn first_failure<W: World>(launch: Launch<W::Task>) -> Option<(u64, End)> {
     with_runner::<W, _>(launch, |runner| {
-        let random = run_random(runner, 0..DEFAULT_SEEDS, &mut |_| ());
-        let rounds = Rounds::after(runner, random, false, &mut |_| ());
+        let random = run_random(&runner, 0..DEFAULT_SEEDS, &mut |_| ());
+        let rounds = Rounds::after(&runner, random, false, &mut |_| ());
         rounds.first_failure().map(|(storm, run)| (storm.seed, run.end.clone()))
     })
 }

@@ -1,5 +1,7 @@
 //! Task 9: no ticket is sold twice, whichever node dies, and one node sells tickets after the storm.
 
+mod stages;
+
 use std::collections::BTreeMap;
 use std::ops::Range;
 
@@ -11,8 +13,8 @@ use crate::cost::{Evidence, Measured, Span};
 use crate::disruption::sort_by_time;
 use crate::targeted::{fault, harden, isolate};
 use crate::{
-    Act, Context, Disruption, DisruptionMix, Figure, Judged, Limits, Lost, Members, Meter, Small, Timed,
-    World,
+    Act, Context, Disruption, DisruptionMix, Figure, Judged, Limits, Lost, Members, Meter, Small, Stage,
+    Timed, World,
 };
 
 /// Three replicas of one slot, and clients that buy tickets. After the storm, the owner is killed. After a
@@ -219,6 +221,7 @@ impl World for LosslessFailoverWorld {
         Figure { name: "time until a client has its ticket", unit: "ms", most: 10, reference: 5 },
         Figure { name: "time without an owner, after one has died", unit: "ms", most: 1500, reference: 767 },
     ];
+    const STAGES: &'static [Stage<Self>] = stages::STAGES;
     const SEARCH: Limits = Limits {
         phase: Millis(1800),
         max_delay: Self::STORM,
