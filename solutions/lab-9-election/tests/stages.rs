@@ -92,7 +92,7 @@ fn the_figure_of_stage_3_is_up_to_date() {
             pick("node 2 -> node 1: Ack { tickets: 2 }", "I have saved 2")
                 .mark("node 2 confirms the same number to both"),
             pick("node 1 reports client 3 has ticket 2", "ticket 2").client("client"),
-            pick("node 0 reports client 2 has ticket 2", "ticket 2").client("client"),
+            pick("node 0 reports client 2 has ticket 2", "ticket 2 again").client("client"),
         ],
     );
 }
