@@ -22,6 +22,7 @@ mod durable_rename;
 mod envelope;
 mod shape;
 mod state_file;
+mod timeline;
 
 use std::collections::BTreeMap;
 use std::fs::{self, File, TryLockError};
@@ -48,6 +49,7 @@ use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use crate::envelope::Header;
 use crate::state_file::StateFile;
+use crate::timeline::Timeline;
 
 const MEMBERS: usize = 3;
 const KEY: &[u8] = b"tickets";
@@ -73,6 +75,9 @@ pub struct Options {
     /// Do not wait for the disk. A save then survives kill -9, but not a power failure
     #[arg(long)]
     no_fsync: bool,
+    /// Print each message, save and report, as the simulator's timeline shows them
+    #[arg(long)]
+    trace: bool,
     /// Write the process ID into this file
     #[arg(long, value_name = "FILE")]
     pidfile: Option<PathBuf>,
@@ -114,6 +119,7 @@ struct Server {
     waiting: BTreeMap<Client, oneshot::Sender<Vec<u8>>>,
     /// The ports that `PARTITION CUT` has cut off.
     cut_ports: Vec<u16>,
+    timeline: Option<Timeline>,
 }
 
 async fn serve<M: Member<Task = LosslessFailover>>(options: Options) -> Result<!> {
@@ -138,6 +144,7 @@ async fn serve<M: Member<Task = LosslessFailover>>(options: Options) -> Result<!
     let fingerprint = envelope::checksum(shape::of::<M::Message>().as_bytes());
     let mut server = Server {
         file: StateFile::new::<M::Disk>(file, !options.no_fsync),
+        timeline: options.trace.then(|| Timeline::new::<M>(options.member.into())),
         options,
         design: design::launch::<M>(),
         fingerprint,
@@ -194,12 +201,19 @@ impl Server {
         // monotonic clock advances it, so that setting the system's clock cannot disturb a timeout.
         let (instant, unix_time) = self.started;
         let now = Millis((unix_time + instant.elapsed()).as_millis().try_into()?);
-        let place = Place { me: self.me(), members: MEMBERS, now, seed: getrandom::u64()?, is_traced: false };
+        let is_traced = self.timeline.is_some();
+        let place = Place { me: self.me(), members: MEMBERS, now, seed: getrandom::u64()?, is_traced };
+        if let Some(timeline) = &self.timeline {
+            timeline.call(&call);
+        }
 
         // ANCHOR: effects
         // Each effect is complete before the next begins. A design that saves and then sends relies on this:
         // otherwise a crash could erase a ticket that the member has already acknowledged.
         for effect in self.design.call(place, call) {
+            if let Some(timeline) = &self.timeline {
+                timeline.effect(&effect, |to| self.is_cut(to));
+            }
             match effect {
                 Effect::Send { to, bytes, .. } => self.send(to, &Datagram::Message(bytes)).await?,
                 Effect::Alarm { after } => {
@@ -286,10 +300,9 @@ impl Server {
         let size = bytes.len();
         ensure!(size <= MAX_DATAGRAM, "a message needs {size} bytes, but a datagram holds {MAX_DATAGRAM}");
 
-        let address = self.address(to);
-        if !self.cut_ports.contains(&address.port()) {
+        if !self.is_cut(to) {
             // A failure to send is one more lost message, which every design must tolerate.
-            _ = self.socket.send_to(&bytes, address).await;
+            _ = self.socket.send_to(&bytes, self.address(to)).await;
         }
         Ok(())
     }
@@ -299,7 +312,7 @@ impl Server {
         // it comes from a member's address, and is intact.
         let Some(from) = (0..MEMBERS).find(|member| self.address(*member) == sender) else { return Ok(()) };
         let Some((fingerprint, payload)) = envelope::unpack(bytes) else { return Ok(()) };
-        if self.cut_ports.contains(&sender.port()) {
+        if self.is_cut(from) {
             return Ok(());
         }
 
@@ -326,6 +339,10 @@ impl Server {
 
     fn me(&self) -> Id {
         self.options.member.into()
+    }
+
+    fn is_cut(&self, member: Id) -> bool {
+        self.cut_ports.contains(&self.address(member).port())
     }
 
     fn address(&self, member: Id) -> SocketAddr {

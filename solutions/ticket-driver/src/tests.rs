@@ -14,7 +14,7 @@ impl Actor<LosslessFailover> for Silent {
 #[tokio::test]
 async fn only_requests_that_have_timed_out_are_forgotten() {
     let mut server = Server {
-        options: Options { member: 0, port: 1, no_fsync: true, pidfile: None },
+        options: Options { member: 0, port: 1, no_fsync: true, trace: false, pidfile: None },
         design: Box::new(Silent),
         fingerprint: [0; 8],
         peer_fingerprints: [[0; 8]; MEMBERS],
@@ -24,6 +24,7 @@ async fn only_requests_that_have_timed_out_are_forgotten() {
         alarm: None,
         waiting: BTreeMap::new(),
         cut_ports: Vec::new(),
+        timeline: None,
     };
     let (sender, requests) = mpsc::channel(8);
     let ask = |command: &str| {

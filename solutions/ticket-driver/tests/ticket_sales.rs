@@ -1,8 +1,10 @@
 //! Designs of exercise 9.11 as real processes, under kills, partitions and restarts, while three clients buy.
 
+use std::time::Duration;
+
 use core_types::Rng;
-use system::setting;
-use system::tickets::{Fault, Group, Sales, TicketServers, duplicates, sell};
+use system::tickets::{Buyer, Fault, Group, Sales, TicketServers, duplicates, sell};
+use system::{ask, setting, wait};
 
 /// A killed process loses nothing that it has written, so `fsync` would only make the buyers time out.
 fn start(design: &str) -> TicketServers {
@@ -16,7 +18,6 @@ fn survives(sales: &mut Sales<'_>, fault: Fault) {
     assert_eq!(sales.duplicates(), [], "sold twice after {fault:?}");
 }
 
-/// The faults of the page "Run your design".
 fn survives_each_fault(design: &str) {
     let sold = sell(&mut start(design), |sales| {
         survives(sales, Fault::Kill(sales.owner()));
@@ -24,6 +25,26 @@ fn survives_each_fault(design: &str) {
         survives(sales, Fault::RestartAll);
     });
     assert_eq!(duplicates(&sold), []);
+}
+
+/// The competition of the page "Run your design": the owner is cut off and replaced, and gets a request as soon
+/// as it returns. Returns whether it sells a ticket that its successor has sold.
+fn old_owner_sells_twice(design: &str) -> bool {
+    let group = start(design);
+    let ports = group.ports();
+    let mut buyer = Buyer::new(Duration::from_millis(500));
+    let owner = wait::find("an owner", || buyer.buy(ports[0]).ok()).seller;
+
+    let others: Vec<u16> = ports.into_iter().filter(|port| *port != owner).collect();
+    ask(owner, &format!("PARTITION CUT {} {}", others[0], others[1])).unwrap();
+    let sold: Vec<i64> = (0..3)
+        .map(|_| {
+            wait::find("a successor", || buyer.buy(others[0]).ok().filter(|sale| sale.seller != owner)).ticket
+        })
+        .collect();
+
+    ask(owner, "PARTITION HEAL").unwrap();
+    buyer.buy(owner).is_ok_and(|sale| sold.contains(&sale.ticket))
 }
 
 /// The seed decides the order of the faults, but not their timing, so a failure may take several runs to
@@ -66,6 +87,18 @@ fn a_design_with_elections_sells_no_ticket_twice() {
 #[cfg(has_other_designs)]
 fn a_design_with_a_vote_per_ticket_sells_no_ticket_twice() {
     survives_each_fault("vote-per-ticket");
+}
+
+#[test]
+fn the_reference_fences_an_old_owner_that_returns() {
+    assert!(!old_owner_sells_twice("reference"));
+}
+
+#[test]
+#[cfg(has_other_designs)]
+fn the_worked_design_without_epochs_lets_an_old_owner_sell_twice() {
+    // A heartbeat can reach the old owner before the request does.
+    wait::until("a ticket to be sold twice", || old_owner_sells_twice("without-epochs"));
 }
 
 #[test]

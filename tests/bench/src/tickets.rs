@@ -1,9 +1,9 @@
 //! The cost of a replicated ticket counter: the reference design of exercise 9.11 in `ticket-server`, with
-//! and without `fsync`, beside a shard of Redis Cluster with `appendfsync always` and `WAIT 1`.
+//! and without `fsync`, beside a shard of Redis Cluster with `appendfsync always` and `WAIT`.
 //!
-//! Each keeps three copies of the counter, and a ticket counts once two nodes have it. Each round starts new
-//! processes, and measures the time per ticket with one client, the throughput with three, and then the time
-//! from `kill -9` of the owner to the next ticket.
+//! Each keeps three copies of the counter. Each round starts new processes, and measures the time per ticket
+//! with one client, the throughput with three, and then the time from `kill -9` of the owner to the next
+//! ticket. Redis is safe in a failover only with `WAIT 2`, which one surviving replica can never satisfy.
 
 use std::fmt::Write;
 use std::time::Duration;
@@ -39,24 +39,32 @@ const FAILOVER_REPLY_TIMEOUT: Duration = Duration::from_millis(100);
 enum Setup {
     Reference,
     ReferenceWithoutFsync,
-    Redis,
+    RedisWithOneReplica,
+    RedisWithBothReplicas,
 }
 
 impl Setup {
-    const ALL: [Setup; 3] = [Setup::Reference, Setup::ReferenceWithoutFsync, Setup::Redis];
+    const ALL: [Setup; 4] = [
+        Setup::Reference,
+        Setup::ReferenceWithoutFsync,
+        Setup::RedisWithOneReplica,
+        Setup::RedisWithBothReplicas,
+    ];
 
     fn name(self) -> &'static str {
         match self {
             Setup::Reference => "reference design",
             Setup::ReferenceWithoutFsync => "reference design, --no-fsync",
-            Setup::Redis => "Redis, appendfsync always, WAIT 1",
+            Setup::RedisWithOneReplica => "Redis, appendfsync always, WAIT 1",
+            Setup::RedisWithBothReplicas => "Redis, appendfsync always, WAIT 2",
         }
     }
 
     fn buyer(self, timeout: Duration) -> Buyer {
         match self {
             Setup::Reference | Setup::ReferenceWithoutFsync => Buyer::new(timeout),
-            Setup::Redis => Buyer::with_wait(timeout),
+            Setup::RedisWithOneReplica => Buyer::with_wait(timeout, 1),
+            Setup::RedisWithBothReplicas => Buyer::with_wait(timeout, 2),
         }
     }
 }
@@ -66,7 +74,8 @@ impl Setup {
 struct Figures {
     tickets_per_second: f64,
     millis_per_ticket: f64,
-    failover_millis: f64,
+    /// `None` if no ticket can be sold until the dead node returns.
+    failover_millis: Option<f64>,
 }
 
 pub(crate) fn run(options: &Options) -> Result<String> {
@@ -87,7 +96,9 @@ pub(crate) fn run(options: &Options) -> Result<String> {
             Setup::ReferenceWithoutFsync => {
                 Box::new(TicketServers::start(&program, "--reference --no-fsync"))
             }
-            Setup::Redis => Box::new(Shard::start(Kind::Redis, &redis_cli, 2, &redis_flags)),
+            Setup::RedisWithOneReplica | Setup::RedisWithBothReplicas => {
+                Box::new(Shard::start(Kind::Redis, &redis_cli, 2, &redis_flags))
+            }
         };
         measure(setup, group.as_mut(), Duration::from_millis(options.duration))
             .inspect(|figures| eprintln!("{}: {figures:.2?}", setup.name()))
@@ -101,13 +112,15 @@ pub(crate) fn run(options: &Options) -> Result<String> {
     text += "| server                            | tickets/s | ms per ticket | failover, ms |\n";
     text += "|-----------------------------------|----------:|--------------:|-------------:|";
     for (setup, rounds) in Setup::ALL.into_iter().zip(found) {
+        let failovers: Option<Vec<f64>> = rounds.iter().map(|round| round.failover_millis).collect();
+        let failover =
+            failovers.map_or("no sales".into(), |times| format!("{:.0}", median(&times, |time| *time)));
         write!(
             text,
-            "\n| {:<33} | {:>9.0} | {:>13.2} | {:>12.0} |",
+            "\n| {:<33} | {:>9.0} | {:>13.2} | {failover:>12} |",
             setup.name(),
             median(&rounds, |round| round.tickets_per_second),
             median(&rounds, |round| round.millis_per_ticket),
-            median(&rounds, |round| round.failover_millis),
         )?;
     }
     Ok(text)
@@ -123,12 +136,16 @@ fn measure(setup: Setup, group: &mut dyn Group, duration: Duration) -> Result<Fi
         clients.into_iter().map(|client| client.join().expect("no client panics")).sum::<Result<f64>>()
     })?;
 
+    if matches!(setup, Setup::RedisWithBothReplicas) {
+        return Ok(Figures { tickets_per_second, millis_per_ticket, failover_millis: None });
+    }
+
     // A stall of the machine may have caused a failover, so ask again who the owner is.
     let owner = next_sale(setup, &ports)?.seller;
     let killed = wait::now();
     group.kill(owner);
     next_sale(setup, &ports)?;
-    let failover_millis = killed.elapsed().as_secs_f64() * 1000.0;
+    let failover_millis = Some(killed.elapsed().as_secs_f64() * 1000.0);
 
     Ok(Figures { tickets_per_second, millis_per_ticket, failover_millis })
 }

@@ -6,7 +6,7 @@ mod probe;
 #[path = "../../../lab-9-election/exercises/9.11.rs"]
 mod starter;
 
-// A handout lacks these two files, so neither the compiler nor rustfmt may look for them there.
+// A handout lacks or seals these files, so neither the compiler nor rustfmt may look for them there.
 #[cfg(has_other_designs)]
 #[rustfmt::skip]
 #[path = "../../../lab-9-election/tests/task/vote_per_ticket.rs"]
@@ -15,6 +15,10 @@ mod vote_per_ticket;
 #[rustfmt::skip]
 #[path = "../../../lab-9-election/tests/task/votes.rs"]
 mod votes;
+#[cfg(has_other_designs)]
+#[rustfmt::skip]
+#[path = "../../../lab-9-election/exercises/9.11-stage-2.rs"]
+mod without_epochs;
 
 use std::process::ExitCode;
 
@@ -30,6 +34,8 @@ enum Design {
     Votes,
     #[cfg(has_other_designs)]
     VotePerTicket,
+    #[cfg(has_other_designs)]
+    WithoutEpochs,
     Plain,
     Late,
     Forwards,
@@ -56,6 +62,8 @@ fn main() -> ExitCode {
         Design::Votes => run::<votes::Process<{ votes::NONE }>>(options),
         #[cfg(has_other_designs)]
         Design::VotePerTicket => run::<vote_per_ticket::Process>(options),
+        #[cfg(has_other_designs)]
+        Design::WithoutEpochs => run::<without_epochs::Process>(options),
         Design::Plain => run::<Probe<{ probe::PLAIN }>>(options),
         Design::Late => run::<Probe<{ probe::LATE }>>(options),
         Design::Forwards => run::<Probe<{ probe::FORWARDS }>>(options),

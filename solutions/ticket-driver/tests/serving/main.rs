@@ -1,9 +1,10 @@
-//! The driver in real processes: its clients, its datagrams, edits of the design, and the errors that end it.
+//! The driver in real processes: its clients, its datagrams, edits of the design, its trace, and its errors.
 
 mod clients;
 mod datagrams;
 mod edits;
 mod errors;
+mod timeline;
 
 use system::tickets::Launcher;
 

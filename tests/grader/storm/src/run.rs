@@ -541,7 +541,6 @@ impl<'t, W: World> Play<'t, W> {
 
     fn apply(&mut self, member: Id, effect: Effect<ReportOf<W>>) -> Result<(), End> {
         match effect {
-            // ANCHOR: effects
             Effect::Send { to, bytes, text } => self.send(member, to, bytes, text),
             Effect::Alarm { after } => {
                 self.ledger.alarm_set();
@@ -564,7 +563,6 @@ impl<'t, W: World> Play<'t, W> {
                 self.hosts[member].disk = Some(bytes);
                 Ok(())
             }
-            // ANCHOR_END: effects
             Effect::Report(report) => {
                 if let Some(trace) = &mut self.trace {
                     self.ledger.reported(trace.events.len());

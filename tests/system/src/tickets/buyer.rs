@@ -26,18 +26,19 @@ pub struct Sale {
 pub struct Buyer {
     connections: BTreeMap<u16, Connection>,
     timeout: Duration,
-    waits_for_replica: bool,
+    /// How many replicas must confirm a ticket.
+    replicas: i64,
 }
 
 impl Buyer {
     /// A client that waits up to `timeout` for each reply.
     pub fn new(timeout: Duration) -> Buyer {
-        Buyer { connections: BTreeMap::new(), timeout, waits_for_replica: false }
+        Buyer { connections: BTreeMap::new(), timeout, replicas: 0 }
     }
 
-    /// Like [`Buyer::new`], but a ticket counts only once `WAIT 1` has confirmed it.
-    pub fn with_wait(timeout: Duration) -> Buyer {
-        Buyer { waits_for_replica: true, ..Buyer::new(timeout) }
+    /// Like [`Buyer::new`], but a ticket counts only once `WAIT` has reported this many replicas.
+    pub fn with_wait(timeout: Duration, replicas: i64) -> Buyer {
+        Buyer { replicas, ..Buyer::new(timeout) }
     }
 
     /// Buys one ticket, beginning at the node on `port`.
@@ -45,8 +46,8 @@ impl Buyer {
         for _ in 0..=MAX_REDIRECTIONS {
             match self.ask(port, "INCR tickets")? {
                 Frame::Integer(ticket) => {
-                    if self.waits_for_replica {
-                        self.wait_for_replica(port)?;
+                    if self.replicas > 0 {
+                        self.wait_for_replicas(port)?;
                     }
                     return Ok(Sale { ticket, seller: port });
                 }
@@ -56,9 +57,9 @@ impl Buyer {
         Err(io::Error::other("too many redirections"))
     }
 
-    fn wait_for_replica(&mut self, port: u16) -> io::Result<()> {
-        match self.ask(port, "WAIT 1 0")? {
-            Frame::Integer(1..) => Ok(()),
+    fn wait_for_replicas(&mut self, port: u16) -> io::Result<()> {
+        match self.ask(port, &format!("WAIT {} 0", self.replicas))? {
+            Frame::Integer(count) if count >= self.replicas => Ok(()),
             reply => Err(io::Error::other(format!("WAIT replied {reply:?}"))),
         }
     }
