@@ -17,6 +17,8 @@ mod progress;
 mod rebuild;
 #[path = "score_all/show.rs"]
 mod show;
+#[path = "score_all/stages.rs"]
+mod stages;
 #[path = "score_all/unscored.rs"]
 mod unscored;
 #[path = "score_all/waiting.rs"]
