@@ -49,6 +49,13 @@ fn test(reader: &mut Reader) {
     reader.value(FINISHED);
 }
 
+/// Opens the player, and waits until it runs. It scrolls and takes the focus when it starts, so an earlier
+/// click or key could miss its target.
+fn watch_a_bad_row(reader: &mut Reader) {
+    reader.click("part('tbody.bad th button')");
+    reader.value("until(() => part('[role=log]')?.innerText.includes('redis-1 crashes.'))");
+}
+
 /// The form's control with this name.
 fn control(name: &str) -> String {
     format!("part('[name=\"{name}\"]')")
@@ -82,8 +89,7 @@ fn a_pasted_deployment_is_tested_from_a_disk() {
     reader.shows("part('[readonly]').value", "| `appendonly no` | assumed |");
     reader.holds("!JSON.stringify([part('[readonly]').value, location.href, localStorage]).includes('10.9')");
 
-    reader.click("part('tbody.bad th button')");
-    reader.value("until(() => part('[role=log]')?.innerText.includes('redis-1 crashes.'))");
+    watch_a_bad_row(&mut reader);
     reader.shows("part('[role=log]').innerText", "redis-1 writes its periodic snapshot.");
     reader.holds("!part('[role=log]').innerText.includes('You ')");
     reader.assert_no_errors();
@@ -145,8 +151,7 @@ fn nothing_survives_starting_over_or_another_paste() {
 
     read(reader, REPLICATION, "10.9.8.7");
     test(reader);
-    reader.click("part('tbody.bad th button')");
-    reader.value("labelled('Back to the table')");
+    watch_a_bad_row(reader);
     paste_and_test(reader, "hello", "No line of this text");
     reader.shows(PAGE, "Your earlier pastes are kept");
 
@@ -161,8 +166,7 @@ fn no_control_acts_on_an_old_report_while_text_is_unread() {
     let Some(mut reader) = open(1280) else { return };
     read(&mut reader, REPLICATION, "10.9.8.7");
     test(&mut reader);
-    reader.click("part('tbody.bad th button')");
-    reader.value("labelled('Back to the table')");
+    watch_a_bad_row(&mut reader);
 
     reader.click("part('textarea')");
     reader.type_text("x");
