@@ -4,6 +4,7 @@
 #[path = "../../exercises/1.10.rs"]
 mod starter;
 
+mod backlog;
 mod mistakes;
 mod planted;
 mod redis;
@@ -13,8 +14,20 @@ use design::launch;
 use mistakes::{Process as Wrong, *};
 use solution_1::task::Process as Reference;
 use storm::Star::{Lean, Live, Safe};
+use storm::answers::stages::pass_every_stage;
 use storm::answers::{compare, loses, loses_when_aimed, loses_when_long, loses_when_targeted};
 use storm::tasks::replica_sync::ReplicaSyncWorld;
+
+#[test]
+fn correct_designs_pass_every_stage() {
+    pass_every_stage::<ReplicaSyncWorld>(&[
+        ("the reference", launch::<Reference>),
+        ("a snapshot, then every write", launch::<redis::Process>),
+        ("one message at a time", launch::<stop_and_wait::Process>),
+        ("everything each time", launch::<Wrong<ALL_EACH_TIME>>),
+        ("a question every 40 ms", launch::<Wrong<RESTLESS>>),
+    ]);
+}
 
 #[test]
 fn data_that_the_master_never_had_fails_the_safety_criterion() {

@@ -1,5 +1,8 @@
 //! Task 1: after any network faults, the replica ends up with exactly its master's data.
 
+mod long;
+mod stages;
+
 use core_types::{Millis, Rng};
 use design::Id;
 use design::replica_sync::{Data, MASTER, REPLICA, ReplicaSync, Request, Value};
@@ -8,8 +11,8 @@ use crate::cost::{Evidence, Measured, Span};
 use crate::disruption::sort_by_time;
 use crate::targeted::{fault, harden, isolate};
 use crate::{
-    Act, Context, Disruption, DisruptionMix, Figure, Judged, Limits, Lost, Members, Meter, Small, Timed,
-    World,
+    Act, Context, Disruption, DisruptionMix, Figure, Judged, Limits, Lost, Members, Meter, Small, Stage,
+    Timed, World,
 };
 
 /// A master that never crashes, and a replica that sometimes does.
@@ -40,10 +43,6 @@ const SETTLES: Millis = Millis(2000);
 const QUIET_WRITES: u32 = 4;
 /// The interval between writes after the storm. Each write must reach the replica within it.
 const INTERVAL: Millis = Millis(1000);
-/// The writes that the replica misses in a long storm: more than 1024, and a whole number of turns of a `u8`.
-const MISSED: u32 = 1280;
-/// The extra time for fetching them, so that a design may send them in parts.
-const TRANSFER: Millis = Millis(10_000);
 
 impl Judged for ReplicaSync {
     type World = ReplicaSyncWorld;
@@ -55,7 +54,7 @@ impl World for ReplicaSyncWorld {
     const MEMBERS: usize = 2;
     const STORM: Millis = Millis(8000);
     const CALM: Millis = Millis(SETTLES.0 + QUIET_WRITES as u64 * INTERVAL.0);
-    const LONG_RUNS: u64 = 2;
+    const LONG_RUNS: u64 = long::STORMS.len() as u64;
     const LONG_STORM: Millis = Millis(300_000);
     const FIGURES: &'static [Figure] = &[
         Figure { name: "bytes sent per 100 that clients wrote", unit: "", most: 350, reference: 179 },
@@ -66,6 +65,7 @@ impl World for ReplicaSyncWorld {
             reference: 3,
         },
     ];
+    const STAGES: &'static [Stage<Self>] = stages::STAGES;
     const SEARCH: Limits = Limits {
         phase: Millis(1500),
         max_delay: Self::STORM,
@@ -142,25 +142,8 @@ impl World for ReplicaSyncWorld {
         schedule
     }
 
-    /// The replica is cut off to the end and misses a few writes, or nearly as long and misses many.
     fn long(number: u64, rng: &mut Rng) -> Vec<Timed<Request>> {
-        let (missed, back) = match number {
-            0 => (KEYS, Self::LONG_STORM),
-            _ => (MISSED, Self::LONG_STORM.since(TRANSFER)),
-        };
-        let ask = |at, request| Timed { at, act: Act::Request(MASTER, request) };
-        let fill = |number| ask(Millis(u64::from(number) * 10), change(rng, number));
-        let mut schedule: Vec<_> = (1..=KEYS).map(fill).collect();
-        schedule.push(isolate(REPLICA, FILLED, back.since(FILLED)));
-        // No later write touches these two keys, so none can repair a change that was forgotten.
-        schedule.push(ask(FILLED, Request::Delete('a')));
-        schedule.push(ask(FILLED, Request::Set('b', Value::new(100))));
-        for number in 2..missed {
-            let key = char::from(b'c' + rng.below(u64::from(KEYS) - 2) as u8);
-            let at = back.since(Millis(u64::from(missed - number) * 5));
-            schedule.push(ask(at, Request::Set(key, Value::new(100 + number))));
-        }
-        schedule
+        long::STORMS[number as usize % long::STORMS.len()](rng)
     }
 
     /// A few writes to three keys. Some repeat an earlier one, so the master can return to an earlier state.
@@ -181,7 +164,7 @@ impl World for ReplicaSyncWorld {
     }
 
     fn asked(&mut self, _: Id, request: &Request, context: &mut Context<Request>) {
-        let mut data = self.now();
+        let mut data = self.now().clone();
         match *request {
             Request::Set(key, value) => {
                 data.insert(key, value);
@@ -209,7 +192,7 @@ impl World for ReplicaSyncWorld {
         self.copy = copy;
         self.has_reported = true;
         self.is_silent = false;
-        if self.copy == self.now()
+        if self.copy == *self.now()
             && let Some(since) = self.waiting.take()
         {
             self.took.push(Span::new(since, context.now).ended_by(context.reports));
@@ -267,13 +250,15 @@ impl World for ReplicaSyncWorld {
 }
 
 impl ReplicaSyncWorld {
-    fn now(&self) -> Data {
-        self.had.last().cloned().unwrap_or_default()
+    /// The master's current data.
+    fn now(&self) -> &Data {
+        static EMPTY: Data = Data::new();
+        self.had.last().unwrap_or(&EMPTY)
     }
 
     fn check_converged(&self) -> Result<(), Lost> {
         let now = self.now();
-        if self.copy == now {
+        if self.copy == *now {
             return Ok(());
         }
         if self.is_silent {
