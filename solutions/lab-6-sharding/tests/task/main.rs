@@ -6,16 +6,37 @@ mod starter;
 
 mod ketama;
 mod mistakes;
+mod peers;
+mod per_gigabyte;
 mod planted;
 mod ring;
 mod table;
 
-use design::launch;
+use design::minimal_movement::{MinimalMovement, Server};
+use design::{Member, launch};
 use mistakes::{Process as Wrong, *};
 use solution_6::task::Process as Reference;
 use storm::Star::{Lean, Live, Safe};
-use storm::answers::{compare, loses, loses_when_long, loses_when_targeted};
+use storm::answers::stages::pass_every_stage;
+use storm::answers::{compare, earns, loses, loses_when_long, loses_when_targeted};
 use storm::tasks::minimal_movement::MinimalMovementWorld;
+
+#[test]
+fn correct_designs_pass_every_stage() {
+    pass_every_stage::<MinimalMovementWorld>(&[
+        ("the reference", launch::<Reference>),
+        ("a score for each gigabyte", launch::<per_gigabyte::Process>),
+        ("a ring with points for each gigabyte", launch::<ring::Process>),
+        ("the ring of the exercises", launch::<ketama::Process>),
+        ("a shared table", launch::<table::Process>),
+        ("modulo hashing", launch::<Wrong<REMAINDER>>),
+    ]);
+}
+
+#[test]
+fn the_technique_in_the_book_earns_all_stars() {
+    earns::<MinimalMovementWorld>("a score for each gigabyte", launch::<per_gigabyte::Process>);
+}
 
 #[test]
 fn each_faulty_design_fails_the_expected_criterion() {
@@ -50,6 +71,34 @@ fn each_faulty_design_fails_the_expected_criterion() {
         Lean,
         between,
     );
+}
+
+/// Gives both clients two servers of 2 GB, and then the same list with 8 GB for the second. So the share of
+/// the first falls from 500 keys to 200.
+fn a_share_shrinks<M: Member<Task = MinimalMovement>>() {
+    storm::test::<M>(|storm| {
+        // After a long storm, the clients get its last list again.
+        storm.seed(storm::LONG.start);
+        for size in [2, 8] {
+            for client in ["client 0", "client 1"] {
+                storm.request(client, vec![Server { id: 1, size: 2 }, Server { id: 2, size }]);
+            }
+            storm.wait(500);
+        }
+    });
+}
+
+#[test]
+#[should_panic(expected = "but their placement is uneven\n      \
+                           this counts as not live, rather than unsafe, because its share was once 500")]
+fn a_verdict_on_balance_says_that_the_placement_is_uneven() {
+    a_share_shrinks::<Wrong<ALL_EQUAL>>();
+}
+
+#[test]
+#[should_panic(expected = "client 0 has not reported since the latest list was sent")]
+fn a_verdict_on_balance_says_that_a_client_is_late() {
+    a_share_shrinks::<Wrong<REPORT_NOT_REPEATED>>();
 }
 
 #[test]

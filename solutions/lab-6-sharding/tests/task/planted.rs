@@ -1,6 +1,7 @@
 //! A correct design with planted bugs. Client 0 is a coordinator: it assigns slots to the servers, and sends
 //! each version of its table to client 1 until that is acknowledged. Client 1 ignores the lists.
 
+use core_types::Millis;
 use design::minimal_movement::{KEYS, MinimalMovement, Server};
 use design::{Id, Io, Member, launch};
 use serde::{Deserialize, Serialize};
@@ -11,12 +12,16 @@ use storm::tasks::minimal_movement::MinimalMovementWorld;
 
 const COORDINATOR: Id = 0;
 const FOLLOWER: Id = 1;
-const SLOTS: u64 = 200;
+pub const SLOTS: u64 = 200;
+/// With this bug, a follower announces its restart, so only one that has kept running is forgotten.
+const GIVES_UP: &str = "the coordinator gives up after 20 s without a reply";
 
 struct Process {
     table: Table,
     /// On the coordinator: whether the follower has saved the current table.
     is_acknowledged: bool,
+    /// On the coordinator: when it sent the first table since it last heard from the follower.
+    unanswered_since: Option<Millis>,
 }
 
 #[derive(Clone, Default, Serialize, Deserialize)]
@@ -44,13 +49,17 @@ impl Member for Process {
     type Disk = Table;
 
     fn start(disk: Option<Table>, io: &mut Io<Self>) -> Self {
-        let process = Process { table: disk.unwrap_or_default(), is_acknowledged: false };
+        let process =
+            Process { table: disk.unwrap_or_default(), is_acknowledged: false, unanswered_since: None };
         let skips_report = match io.me() {
             COORDINATOR => has("the coordinator does not report after a restart"),
             _ => has("the follower does not report after a restart"),
         };
         if !skips_report {
             process.report(io);
+        }
+        if io.me() == FOLLOWER && has(GIVES_UP) {
+            io.send(COORDINATOR, Message::Ack { version: process.table.version });
         }
         // The acknowledgement is not durable, so the coordinator asks for it again.
         if io.me() == COORDINATOR && process.table.version > 0 && !has("no alarm after a restart") {
@@ -91,6 +100,7 @@ impl Member for Process {
         match message {
             Message::Update(table) => self.receive_table(table, io),
             Message::Ack { version } => {
+                self.unanswered_since = None;
                 if version == self.table.version || has("a stale acknowledgement counts") {
                     self.is_acknowledged = true;
                 }
@@ -130,7 +140,11 @@ impl Process {
         io.send(COORDINATOR, Message::Ack { version });
     }
 
-    fn send_table(&self, io: &mut Io<Self>) {
+    fn send_table(&mut self, io: &mut Io<Self>) {
+        let silence = io.now().since(*self.unanswered_since.get_or_insert(io.now()));
+        if silence > Millis::from_secs(20) && has(GIVES_UP) {
+            return;
+        }
         io.send(FOLLOWER, Message::Update(self.table.clone()));
     }
 
@@ -158,7 +172,7 @@ impl Process {
 }
 
 /// Gives each server its share of the slots. A slot keeps its owner as long as that server has capacity.
-fn rebalance(owners: &[u64], mut servers: Vec<Server>) -> Vec<u64> {
+pub fn rebalance(owners: &[u64], mut servers: Vec<Server>) -> Vec<u64> {
     servers.sort_by_key(|server| server.id);
     if has("sizes are ignored") {
         servers.iter_mut().for_each(|server| server.size = 1);
@@ -218,6 +232,7 @@ fn planted_bugs_are_caught() {
             ("no alarm after a restart", Loses(Live)),
             ("no alarm after a new table", Loses(Live)),
             ("no alarm after a retry", Loses(Live)),
+            (GIVES_UP, Loses(Live)),
         ],
     );
 }

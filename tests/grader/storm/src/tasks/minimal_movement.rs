@@ -1,6 +1,9 @@
 //! Task 6: servers of different sizes join and leave, and each has its share of the keys.
 
 mod balance;
+mod long;
+mod pool;
+mod stages;
 
 use std::collections::BTreeMap;
 
@@ -10,12 +13,13 @@ use design::minimal_movement::{KEYS, KeyPlacement, MinimalMovement, Server};
 
 use crate::cost::{Evidence, Measured, Span};
 use crate::disruption::sort_by_time;
-use crate::targeted::{fault, harden, isolate};
+use crate::targeted::{fault, harden};
 use crate::{
-    Act, Context, Disruption, DisruptionMix, Figure, Judged, Limits, Lost, Members, Meter, Small, Timed,
-    World,
+    Act, Context, Disruption, DisruptionMix, Figure, Judged, Limits, Lost, Members, Meter, Small, Stage,
+    Timed, World,
 };
 use balance::{Quiet, count_keys, explain_share, share};
+use pool::Pool;
 
 /// Clients that learn of changes at different times. After the storm, they must agree after each change.
 ///
@@ -32,18 +36,12 @@ pub struct MinimalMovementWorld {
     /// Each server's greatest share in any list that a client has received.
     max_share: BTreeMap<u64, u64>,
     pool: Pool,
+    /// The number of reports before the current list was sent out.
+    reports_before_list: usize,
     /// The settled state after each change.
     quiet: Vec<Quiet>,
     /// When the storm ended.
     calm_at: Millis,
-}
-
-/// The current servers.
-#[derive(Default)]
-struct Pool {
-    servers: Vec<Server>,
-    /// The ID of the last server that was added.
-    known: u64,
 }
 
 /// The maximum delay, in milliseconds, until a client learns of a change.
@@ -51,12 +49,9 @@ const LATE: u64 = 300;
 /// The time between two changes.
 const QUIET: Millis = Millis(1000);
 const CHANGES: usize = 2;
-/// The number of changes in a long storm.
-const LONG_CHANGES: u64 = 150;
-/// The sizes of the servers, in gigabytes.
-const SIZES: [u64; 8] = [2, 8, 4, 6, 2, 8, 3, 5];
 
 const NO_OVERLOAD: &str = "No client overloads a server with more than twice its share of the keys.";
+const BALANCED: &str = "Soon after a change, each server has between a quarter of its share and twice that.";
 const SAME: &str = "Soon after a change, all clients send a key to the same server, and that server exists.";
 
 impl Judged for MinimalMovement {
@@ -69,7 +64,7 @@ impl World for MinimalMovementWorld {
     const MEMBERS: usize = 2;
     const STORM: Millis = Millis(2000);
     const CALM: Millis = Millis(QUIET.0 * (CHANGES as u64 + 1) + 1);
-    const LONG_RUNS: u64 = 2;
+    const LONG_RUNS: u64 = long::STORMS.len() as u64;
     const LONG_STORM: Millis = Millis(30_000);
     // The second figure varies with the hash values, between 5 and 15 for a good design.
     const FIGURES: &'static [Figure] = &[
@@ -81,6 +76,7 @@ impl World for MinimalMovementWorld {
             reference: 5,
         },
     ];
+    const STAGES: &'static [Stage<Self>] = stages::STAGES;
     const SEARCH: Limits = Limits {
         phase: Millis(500),
         // A held message can also arrive during the changes that follow the storm.
@@ -134,22 +130,8 @@ impl World for MinimalMovementWorld {
         faults_after_last_change(rng)
     }
 
-    /// One client is down or isolated, and misses all changes but the first.
     fn long(number: u64, rng: &mut Rng) -> Vec<Timed<Vec<Server>>> {
-        let (absent, present) = if number == 0 { (1, 0) } else { (0, 1) };
-        let (pace, lasts) = (Self::LONG_STORM.0 / LONG_CHANGES, Self::LONG_STORM);
-        let mut pool = Pool::new(rng);
-        let mut storm = vec![Timed { at: Millis(1), act: Act::Request(absent, pool.list(rng)) }];
-        storm.push(match number {
-            0 => fault(Millis(50), Disruption::Crash { member: absent, steps: 0, after: lasts }),
-            _ => isolate(absent, Millis(50), lasts),
-        });
-        for change in 0..LONG_CHANGES {
-            pool.change(rng);
-            let at = Millis(change * pace + pace / 2);
-            storm.push(Timed { at, act: Act::Request(present, pool.list(rng)) });
-        }
-        storm
+        long::STORMS[number as usize % long::STORMS.len()](rng)
     }
 
     /// Two or three lists, of which one may repeat the one before. Either client may miss any of them.
@@ -171,15 +153,20 @@ impl World for MinimalMovementWorld {
     }
 
     /// Records the servers' shares. In a storm without costs it also follows the pool, so that the changes
-    /// after the storm can continue from there.
+    /// after the storm can continue from there. Any other storm continues only from a list of equal servers,
+    /// with which a stage tests a design that ignores sizes.
     fn asked(&mut self, _: Id, servers: &Vec<Server>, context: &mut Context<Vec<Server>>) {
         for server in servers {
             let max_share = self.max_share.entry(server.id).or_default();
             *max_share = share(servers, server.id).max(*max_share);
         }
-        if context.is_targeted && context.now < context.storm_end {
-            self.pool.known = servers.iter().map(|server| server.id).fold(self.pool.known, u64::max);
-            self.pool.servers.clone_from(servers);
+        if context.now >= context.storm_end {
+            return;
+        }
+        if context.is_targeted {
+            self.pool.follow(servers);
+        } else {
+            self.pool = Pool::uniform(servers).unwrap_or_default();
         }
     }
 
@@ -205,7 +192,7 @@ impl World for MinimalMovementWorld {
         // A new list makes any design start afresh, which hides what it has lost in the storm. So the clients
         // often get the storm's last list again.
         let repeats_list =
-            context.storm_end == Self::LONG_STORM || context.is_targeted && context.rng.chance(70);
+            !context.is_targeted || context.storm_end == Self::LONG_STORM || context.rng.chance(70);
         if self.pool.servers.is_empty() || !repeats_list {
             self.pool = Pool::new(&mut context.rng);
             if context.is_targeted {
@@ -213,7 +200,7 @@ impl World for MinimalMovementWorld {
                 self.pool.servers.truncate(context.rng.between(1, 2) as usize);
             }
         }
-        Self::spread(context);
+        self.spread(context);
     }
 
     /// Token 0 checks the settled state. Token `n` sends the server list to client `n - 1`.
@@ -225,11 +212,11 @@ impl World for MinimalMovementWorld {
         }
         self.check_overload()?;
         let quiet = Quiet { servers: self.pool.servers.clone(), places: self.agreed()? };
-        quiet.check_balance()?;
+        self.check_balance(&quiet)?;
         self.quiet.push(quiet);
         if self.quiet.len() <= CHANGES {
             self.pool.change(&mut context.rng);
-            Self::spread(context);
+            self.spread(context);
         }
         Ok(())
     }
@@ -262,7 +249,8 @@ impl World for MinimalMovementWorld {
 
 impl MinimalMovementWorld {
     /// Sends the server list to each client after a random delay, and schedules the check.
-    fn spread(context: &mut Context<Vec<Server>>) {
+    fn spread(&mut self, context: &mut Context<Vec<Server>>) {
+        self.reports_before_list = context.reports;
         for client in 1..=Self::MEMBERS as u64 {
             let late = Millis(context.rng.below(LATE));
             context.wake(late, client);
@@ -290,6 +278,33 @@ impl MinimalMovementWorld {
             }
         }
         Ok(())
+    }
+
+    /// Checks that the keys have moved to where the current shares require them.
+    ///
+    /// This is a deadline, and so a matter of liveness, even if the clients have reported since the change. A
+    /// design may move its keys in several steps, and no report says that it is the last one. The load was
+    /// allowed under an earlier list, or [`Self::check_overload`] would have ended the run.
+    fn check_balance(&self, quiet: &Quiet) -> Result<(), Lost> {
+        let Some(server) = quiet.unbalanced() else { return Ok(()) };
+        let keys = count_keys(&quiet.places, server.id);
+        let is_overloaded = keys > 2 * share(&quiet.servers, server.id);
+
+        let limit = if is_overloaded { "more than twice" } else { "less than a quarter of" };
+        let mut seen = vec![
+            format!("both clients send {keys} of {KEYS} keys to {server:?}, {limit} its share"),
+            explain_share(&quiet.servers, server.id),
+        ];
+        seen.push(match self.last_report.iter().position(|report| *report < self.reports_before_list) {
+            Some(client) => format!("{} has not reported since the latest list was sent", Self::name(client)),
+            None => "both have reported since the latest list was sent, but their placement is uneven".into(),
+        });
+        if is_overloaded && let Some(earlier) = self.max_share.get(&server.id) {
+            seen.push(format!(
+                "this counts as not live, rather than unsafe, because its share was once {earlier}"
+            ));
+        }
+        Err(Lost::live(BALANCED, seen.join("\n")).about([0]).with_report(self.last_report[0]))
     }
 
     /// Checks that all clients agree, and returns their mapping.
@@ -363,42 +378,4 @@ fn faults_after_last_change(rng: &mut Rng) -> Vec<Timed<Vec<Server>>> {
     }
     sort_by_time(&mut storm);
     storm
-}
-
-impl Pool {
-    /// Picks some of eight servers, so that the lists during and after the storm overlap.
-    fn new(rng: &mut Rng) -> Pool {
-        let mut pool = Pool::default();
-        (0..8).for_each(|_| pool.add());
-        pool.servers = pool.list(rng);
-        pool.servers.truncate(rng.between(4, 6) as usize);
-        pool
-    }
-
-    fn add(&mut self) {
-        self.known += 1;
-        self.servers.push(Server { id: self.known, size: SIZES[self.known as usize % SIZES.len()] });
-    }
-
-    /// Adds, removes or replaces a server.
-    fn change(&mut self, rng: &mut Rng) {
-        let (comes, goes) = match (rng.below(5), self.servers.len()) {
-            (0, _) => (true, true),
-            (1..=2, ..7) | (_, ..=3) => (true, false),
-            _ => (false, true),
-        };
-        if goes {
-            self.servers.remove(rng.below(self.servers.len() as u64) as usize);
-        }
-        if comes {
-            self.add();
-        }
-    }
-
-    /// The servers, in random order.
-    fn list(&self, rng: &mut Rng) -> Vec<Server> {
-        let mut list = self.servers.clone();
-        list.sort_by_cached_key(|_| rng.next_u64());
-        list
-    }
 }

@@ -2,10 +2,6 @@
 
 use design::minimal_movement::{KEYS, KeyPlacement, Server};
 
-use crate::Lost;
-
-const BALANCED: &str = "Soon after a change, each server has between a quarter of its share and twice that.";
-
 /// A settled state: all clients know the servers, and agree on the mapping.
 pub(super) struct Quiet {
     pub(super) servers: Vec<Server>,
@@ -47,14 +43,12 @@ impl Quiet {
         loads.max().unwrap_or_default()
     }
 
-    /// Checks that the keys have moved to where the current shares require them.
-    pub(super) fn check_balance(&self) -> Result<(), Lost> {
+    /// A server that has less than a quarter of its share, or else one that has more than twice its share.
+    pub(super) fn unbalanced(&self) -> Option<&Server> {
         let full = self.servers.iter().find(|server| self.has(server.id) > 2 * self.share(server.id));
         // The lower limit is wider, because a small server's share is only a few dozen keys.
         let idle = self.servers.iter().find(|server| 4 * self.has(server.id) < self.share(server.id));
-        let Some(server) = idle.or(full) else { return Ok(()) };
-        let (keys, share) = (self.has(server.id), explain_share(&self.servers, server.id));
-        Err(Lost::live(BALANCED, format!("{server:?} has {keys} of {KEYS} keys\n{share}")).about([0]))
+        idle.or(full)
     }
 
     /// The keys that a change has moved, as (old server, new server).
