@@ -4,6 +4,7 @@
 #[path = "../../exercises/2.10.rs"]
 mod starter;
 
+mod bounds;
 mod mistakes;
 mod planted;
 mod prefix_hashes;
@@ -13,8 +14,22 @@ use design::launch;
 use mistakes::{Process as Wrong, *};
 use solution_2::task::Process as Reference;
 use storm::Star::{Lean, Live, Safe};
+use storm::answers::stages::pass_every_stage;
 use storm::answers::{compare, loses, loses_when_long, loses_when_targeted};
 use storm::tasks::catch_up::CatchUpWorld;
+
+#[test]
+fn correct_designs_pass_every_stage() {
+    pass_every_stage::<CatchUpWorld>(&[
+        ("the reference", launch::<Reference>),
+        ("Redis's design", launch::<redis::Process>),
+        ("hashes of prefixes", launch::<prefix_hashes::Process>),
+        ("chained checksums", launch::<bounds::Correct>),
+        ("an ID for each term", launch::<Wrong<NONE>>),
+        ("everything again", launch::<Wrong<ALL_AGAIN>>),
+        ("a question every 50 ms", launch::<Wrong<RESTLESS>>),
+    ]);
+}
 
 #[test]
 fn mixing_two_histories_fails_the_safety_criterion() {
@@ -31,6 +46,12 @@ fn losing_reported_writes_fails_the_safety_criterion() {
     let lost = "A master never loses what it has reported.";
     loses::<CatchUpWorld>("the role is not saved", launch::<Wrong<ROLE_FORGOTTEN>>, Safe, lost);
     loses::<CatchUpWorld>("writes are taken from anybody", launch::<Wrong<FROM_ANYBODY>>, Safe, lost);
+}
+
+#[test]
+fn a_missing_report_of_a_replica_is_not_blamed_on_its_term_as_master() {
+    let cause = "it did not report a change while it was a replica";
+    loses::<CatchUpWorld>("a truncation is not reported", launch::<Wrong<SILENT_TRUNCATION>>, Safe, cause);
 }
 
 #[test]
@@ -64,6 +85,12 @@ fn long_storms_find_designs_that_forget_or_run_out() {
         Live,
         soon,
     );
+}
+
+#[test]
+fn a_long_storm_makes_replicas_discard_many_terms() {
+    let soon = "all nodes soon have\nHave {";
+    loses_when_long::<CatchUpWorld>("few terms are undone", launch::<Wrong<FEW_TERMS_DISCARDED>>, Live, soon);
 }
 
 #[test]

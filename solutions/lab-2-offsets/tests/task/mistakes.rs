@@ -5,6 +5,7 @@ use design::catch_up::{CatchUp, Request, Write};
 use design::{Id, Io, Member};
 use serde::{Deserialize, Serialize};
 
+pub const NONE: u8 = 0;
 pub const NO_NEW_ID: u8 = 1;
 pub const COUNTED_IDS: u8 = 2;
 pub const SENT_FIRST: u8 = 3;
@@ -25,6 +26,10 @@ pub const DROPS_WHEN_ALONE: u8 = 16;
 pub const BOUNDED_BACKLOG: u8 = 17;
 pub const FEW_TERMS: u8 = 18;
 pub const UNLIMITED_BACKOFF: u8 = 19;
+/// The master serves no replica that must discard more than 32 terms.
+pub const FEW_TERMS_DISCARDED: u8 = 20;
+/// A replica does not report a change that only shortens its list.
+pub const SILENT_TRUNCATION: u8 = 21;
 
 pub struct Process<const MISTAKE: u8> {
     master: Id,
@@ -71,6 +76,7 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
                 let shared = if MISTAKE == ALL_AGAIN { 0 } else { self.shared(&terms, count) };
                 if MISTAKE == BOUNDED_BACKLOG && self.disk.writes.len() - shared > 256
                     || MISTAKE == FEW_TERMS && self.disk.terms.len() > terms.len() + 32
+                    || MISTAKE == FEW_TERMS_DISCARDED && terms.len() > self.disk.terms.len() + 32
                 {
                     return;
                 }
@@ -97,6 +103,9 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
                 self.disk.writes.truncate(shared);
                 self.disk.writes.extend(&writes[shared.saturating_sub(before)..]);
                 self.disk.terms = terms;
+                if MISTAKE == SILENT_TRUNCATION && writes.is_empty() {
+                    return io.save(&self.disk);
+                }
                 self.save_and_report(io);
             }
             _ => {}

@@ -1,6 +1,9 @@
 //! Task 2: a reconnecting replica never continues from a diverged history.
 
+mod lists;
+mod long;
 mod promotions;
+mod stages;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,9 +15,10 @@ use crate::cost::{Evidence, Measured, Span};
 use crate::disruption::sort_by_time;
 use crate::targeted::{fault, harden, isolate};
 use crate::{
-    Act, Context, Disruption, DisruptionMix, Figure, Judged, Limits, Lost, Members, Meter, Small, Timed,
-    World,
+    Act, Context, Disruption, DisruptionMix, Figure, Judged, Limits, Lost, Members, Meter, Small, Stage,
+    Timed, World,
 };
+use lists::{compare, show_writes};
 
 /// Three members, one of them the master. An operator sometimes promotes another member, and reconfigures the
 /// rest with a delay. Clients write to the member that they consider the master.
@@ -31,6 +35,8 @@ pub struct CatchUpWorld {
     is_operator_slow: bool,
     /// The data that the master last reported, which it must not lose.
     committed: Vec<Write>,
+    /// How often the master has reported since it learned of its promotion.
+    reports_as_master: usize,
     /// The data that each member last reported, even if it is down now.
     shown: [Vec<Write>; CatchUpWorld::MEMBERS],
     /// Which members have reported, then crashed, and not reported since.
@@ -85,15 +91,10 @@ const SETTLES: Millis = Millis(2000);
 const QUIET_WRITES: u32 = 4;
 /// The interval between writes after the storm. Each write must reach all members within it.
 const INTERVAL: Millis = Millis(1000);
-/// The writes that a member misses in a long storm. There are no more, because a design may save its whole
-/// list with each of them.
-const MISSED: u32 = 300;
-/// The extra time for fetching them, so that a design may send them in parts.
-const TRANSFER: Millis = Millis(10_000);
-/// The promotions that a member misses in a long storm.
-const MISSED_TERMS: u32 = 40;
 /// A master that is replaced within this time has had a short term.
 const SHORT_TERM: Millis = Millis(100);
+/// The longest time until the operator reconfigures a member after a promotion, in milliseconds.
+const MAX_FOLLOW_DELAY: u64 = 2500;
 /// The longest time until the operator repeats its request after a crash.
 const SLOW_OPERATOR: Millis = Millis(1000);
 
@@ -112,8 +113,8 @@ impl World for CatchUpWorld {
     const MEMBERS: usize = 3;
     const STORM: Millis = Millis(8000);
     const CALM: Millis = Millis(SETTLES.0 + QUIET_WRITES as u64 * INTERVAL.0);
-    const LONG_RUNS: u64 = 2;
-    const LONG_STORM: Millis = Millis(300_000);
+    const LONG_RUNS: u64 = long::STORMS.len() as u64;
+    const LONG_STORM: Millis = Millis(150_000);
     const FIGURES: &'static [Figure] = &[
         Figure { name: "bytes sent per 100 that a replica lacked", unit: "", most: 250, reference: 174 },
         Figure {
@@ -123,6 +124,7 @@ impl World for CatchUpWorld {
             reference: 4,
         },
     ];
+    const STAGES: &'static [Stage<Self>] = stages::STAGES;
     const SEARCH: Limits = Limits {
         phase: Millis(1500),
         max_delay: Self::STORM,
@@ -210,28 +212,8 @@ impl World for CatchUpWorld {
         if rng.chance(30) { harden(schedule, 0..Self::MEMBERS, Self::STORM, rng) } else { schedule }
     }
 
-    /// The first master is cut off, accepts a few more writes, and is replaced. It misses many promotions and
-    /// returns when the storm ends, or misses many writes and returns shortly before.
     fn long(number: u64, rng: &mut Rng) -> Vec<Timed<Request>> {
-        let ask = |at, member, request| Timed { at, act: Act::Request(member, request) };
-        let mut numbers = WRITES as u32 + QUIET_WRITES;
-        let mut write = |at, member| {
-            numbers += 1;
-            ask(at, member, Request::Write(Write::new(text(rng), numbers)))
-        };
-        let back = if number == 0 { Self::LONG_STORM } else { Self::LONG_STORM.since(TRANSFER) };
-        let mut schedule = vec![write(Millis(100), 0), isolate(0, FILLED, back.since(FILLED))];
-        schedule.extend([write(FILLED, 0), write(FILLED, 0), ask(FILLED, 1, Request::Lead)]);
-        if number == 0 {
-            for term in 1..=MISSED_TERMS {
-                let (at, master) = (FILLED + Millis(u64::from(term) * 4000), 1 + term as Id % 2);
-                schedule.extend([ask(at, master, Request::Lead), write(at + Millis(3000), master)]);
-            }
-        } else {
-            let times = (1..=MISSED).rev().map(|left| back.since(Millis(u64::from(left) * 10)));
-            schedule.extend(times.map(|at| write(at, 1)));
-        }
-        schedule
+        long::schedule(number, rng)
     }
 
     fn small(rng: &mut Rng) -> Small<Request> {
@@ -344,13 +326,14 @@ impl CatchUpWorld {
         self.end_term();
         // A crash has erased the last report of a silent node, which may have saved another list since.
         self.committed = if self.is_silent[member] { Vec::new() } else { self.shown[member].clone() };
+        self.reports_as_master = 0;
         // A node that forgets its promotion loses data only if it synchronises with its former master before
         // the operator corrects either of them. With independent delays, that would hardly ever happen.
         let was_short = context.now.since(self.promoted_at) < SHORT_TERM;
         self.is_operator_slow = context.is_targeted && was_short && context.rng.chance(75);
         self.promoted_at = context.now;
         for other in 0..Self::MEMBERS {
-            let max_delay = if context.rng.chance(40) { 2500 } else { 10 };
+            let max_delay = if context.rng.chance(40) { MAX_FOLLOW_DELAY } else { 10 };
             let delay = Millis(context.rng.between(1, max_delay));
             context.wake(if self.is_operator_slow { SLOW_OPERATOR } else { delay }, other as u64);
         }
@@ -398,9 +381,10 @@ impl CatchUpWorld {
             return Ok(());
         }
         let seen = format!(
-            "a client wrote {write:?} to node {first}, which already had {}\nnode {by} has this write after {}",
+            "a client wrote {write:?} to node {first}, which already had {}\n\
+             node {by} has this write after {}",
             show_writes(known),
-            show_writes(before)
+            compare(before, known, &format!("node {first}'s list"))
         );
         Err(Lost::safe("No node ever mixes two histories.", seen).with_report(*earlier))
     }
@@ -409,17 +393,31 @@ impl CatchUpWorld {
     fn check_master(&mut self) -> Result<(), Lost> {
         let now = &self.shown[self.master];
         if !self.is_unaware && !now.starts_with(&self.committed) {
-            let seen = format!(
-                "node {} is the master and had {}, now it has {}",
-                self.master,
-                show_writes(&self.committed),
-                show_writes(now)
-            );
-            let lost = Lost::safe("A master never loses what it has reported.", seen);
-            return Err(lost.with_report(self.last_report[self.master].unwrap_or_default()));
+            return Err(self.lost_writes().with_report(self.last_report[self.master].unwrap_or_default()));
         }
         self.committed.clone_from(now);
+        self.reports_as_master = if self.is_unaware { 0 } else { self.reports_as_master + 1 };
         Ok(())
+    }
+
+    /// The verdict if the master's report lacks writes of its previous one.
+    fn lost_writes(&self) -> Lost {
+        let master = self.master;
+        let earlier = show_writes(&self.committed);
+        let now = compare(&self.shown[master], &self.committed, "the earlier list");
+        if self.reports_as_master > 0 {
+            let seen =
+                format!("node {master} is the master, and has reported {earlier}\nnow it reports {now}");
+            return Lost::safe("A master never loses what it has reported.", seen);
+        }
+
+        // The world sees only reports, so it cannot tell on which side of the promotion the list changed.
+        let seen = format!(
+            "before its promotion, node {master} last reported {earlier}\n\
+             its first report as the master is {now}\n\
+             either it did not report a change while it was a replica, or it has lost writes since"
+        );
+        Lost::safe("A node reports every change of its list, and keeps that list when it is promoted.", seen)
     }
 
     /// Checks that the master has accepted all writes after the storm, and that all members have its data.
@@ -449,11 +447,13 @@ impl CatchUpWorld {
         if self.shown.iter().all(|data| *data == self.committed) {
             return Ok(());
         }
-        let seen = self.shown.iter().enumerate().map(|(member, data)| {
-            let role = if member == master { " (the master)" } else { "" };
-            format!("node {member}{role} has {}", show_writes(data))
-        });
-        let seen = seen.collect::<Vec<_>>().join("\n");
+        let mut seen =
+            vec![format!("node {master}, the master, has reported {}", show_writes(&self.committed))];
+        for member in (0..Self::MEMBERS).filter(|member| *member != master) {
+            let list = compare(&self.shown[member], &self.committed, "the master's list");
+            seen.push(format!("node {member} last reported {list}"));
+        }
+        let seen = seen.join("\n");
         Err(Lost::live("After the faults, all nodes soon have what the master has.", seen))
     }
 
@@ -499,16 +499,4 @@ fn with_requests(
 /// A random value from a small set, so that different histories often end with the same values.
 fn text(rng: &mut Rng) -> char {
     char::from(b'a' + rng.below(5) as u8)
-}
-
-/// Formats only the last writes, because histories differ at the end.
-fn show_writes(data: &[Write]) -> String {
-    const SHOWN: usize = 8;
-    let end: Vec<_> =
-        data.iter().skip(data.len().saturating_sub(SHOWN)).map(|write| format!("{write:?}")).collect();
-    match data.len() {
-        0 => "nothing".into(),
-        all if all > SHOWN => format!("{} writes, at the end {}", all, end.join(" ")),
-        _ => end.join(" "),
-    }
 }
