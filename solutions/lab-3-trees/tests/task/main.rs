@@ -6,14 +6,28 @@ mod starter;
 
 mod mistakes;
 mod planted;
+mod reorder_buffer;
 mod two_trees;
 
 use design::launch;
 use mistakes::{Process as Wrong, *};
 use solution_3::task::Process as Reference;
 use storm::Star::{Lean, Live, Safe};
+use storm::answers::stages::pass_every_stage;
 use storm::answers::{compare, loses, loses_when_aimed, loses_when_long, loses_when_targeted};
 use storm::tasks::thirty_replicas::ThirtyReplicasWorld;
+
+/// The designs with planted bugs are tried in their own tests.
+#[test]
+fn correct_designs_pass_every_stage() {
+    pass_every_stage::<ThirtyReplicasWorld>(&[
+        ("the reference", launch::<Reference>),
+        ("two trees", launch::<two_trees::Process>),
+        ("a tree whose nodes ask their ancestors", launch::<Wrong<NONE>>),
+        ("each node feeds one", launch::<Wrong<CHAIN>>),
+        ("writes wait at the master", launch::<Wrong<BATCHES>>),
+    ]);
+}
 
 #[test]
 fn each_faulty_design_fails_the_expected_criterion() {
@@ -49,7 +63,12 @@ fn each_faulty_design_fails_the_expected_criterion() {
         Live,
         busy,
     );
-    loses::<ThirtyReplicasWorld>("the master feeds all", launch::<Wrong<STAR>>, Live, busy);
+    loses::<ThirtyReplicasWorld>(
+        "the master feeds all",
+        launch::<Wrong<STAR>>,
+        Live,
+        &format!("{busy}\nmaster  → node"),
+    );
     loses::<ThirtyReplicasWorld>(
         "each node feeds one",
         launch::<Wrong<CHAIN>>,
@@ -82,7 +101,7 @@ fn the_master_is_judged_by_what_the_clients_wrote() {
 
 #[test]
 fn a_report_from_before_a_crash_does_not_count() {
-    let again = "must report every write again after a restart";
+    let again = "must load or fetch every write after a restart, and report it again";
     loses::<ThirtyReplicasWorld>(
         "the offset is saved, and the copy is not",
         launch::<Wrong<OFFSET_SAVED>>,

@@ -5,6 +5,7 @@ use design::thirty_replicas::{MASTER, ThirtyReplicas, Write};
 use design::{Id, Io, Member};
 use serde::{Deserialize, Serialize};
 
+pub const NONE: u8 = 0;
 pub const GAPS: u8 = 1;
 pub const TWICE: u8 = 2;
 pub const OFFSET_SAVED: u8 = 3;

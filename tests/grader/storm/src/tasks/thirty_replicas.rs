@@ -1,14 +1,17 @@
 //! Task 3: every replica gets all writes, although each node has bandwidth for only a few replicas.
 
+mod long_storms;
+mod stages;
+
 use core_types::{Millis, Rng};
 use design::Id;
 use design::thirty_replicas::{MASTER, ThirtyReplicas, Write};
 
 use crate::cost::{Evidence, Measured, Span};
-use crate::targeted::{fault, harden, isolate};
+use crate::targeted::harden;
 use crate::{
-    Act, Context, Disruption, DisruptionMix, Figure, Judged, Limits, Lost, Members, Meter, Small, Timed,
-    World,
+    Act, Context, Disruption, DisruptionMix, Figure, Judged, Limits, Lost, Members, Meter, Small, Stage,
+    Timed, World,
 };
 
 /// A master and thirty replicas. After the storm, the replica that sends the most is killed.
@@ -24,13 +27,15 @@ pub struct ThirtyReplicasWorld {
     added: [Vec<usize>; ThirtyReplicasWorld::MEMBERS],
     /// For each member, how many writes it had reported when a crash last emptied its copy.
     erased: [usize; ThirtyReplicasWorld::MEMBERS],
+    /// Whether each member has saved anything.
+    has_saved: [bool; ThirtyReplicasWorld::MEMBERS],
     /// Writes since the storm.
     calm_writes: u32,
     /// The time of the last write after the storm, or else the end of the storm.
     since: Millis,
     /// The bytes that each member had sent by the end of the storm.
     carried: Vec<u64>,
-    /// In some aimed storms, clients keep writing until every replica has this many writes.
+    /// If the storm ends under load, clients keep writing until every replica has this many writes.
     awaited: Option<usize>,
 }
 
@@ -56,8 +61,6 @@ const MEASURED: u32 = 3;
 const SOON: Millis = Millis(1500);
 /// The same while clients keep writing.
 const SOON_UNDER_LOAD: Millis = Millis(3000);
-/// The writes that a replica misses in a long storm, which then leaves ten seconds for fetching them.
-const MISSED: u32 = 300;
 
 const COPY: &str = "A replica's copy is what the master has, from the first write on and without a gap.";
 const ACCEPTS: &str = "The master adds every write of a client.";
@@ -73,13 +76,14 @@ impl World for ThirtyReplicasWorld {
     const STORM: Millis = Millis(1000);
     const CALM: Millis = Millis(2 * (SOON.0 + MEASURED as u64 * PAUSE.0 + PAUSE.0));
     const TARGETED_CALM: Millis = Millis(Self::CALM.0 + SOON_UNDER_LOAD.0);
-    const LONG_RUNS: u64 = 2;
-    const LONG_STORM: Millis = Millis(MISSED as u64 * PAUSE.0 + 10_000);
+    const LONG_RUNS: u64 = long_storms::STORMS.len() as u64;
+    const LONG_STORM: Millis = long_storms::LENGTH;
     const LINE: Option<u64> = Some(5);
     const FIGURES: &'static [Figure] = &[
         Figure { name: "slowest write without faults", unit: "ms", most: 200, reference: 96 },
         Figure { name: "slowest write when a middle node dies", unit: "ms", most: 700, reference: 309 },
     ];
+    const STAGES: &'static [Stage<Self>] = stages::STAGES;
     const SEARCH: Limits = Limits {
         phase: Millis(300),
         max_delay: Self::STORM,
@@ -103,8 +107,7 @@ impl World for ThirtyReplicasWorld {
         if member != MASTER {
             return Some("clients write only to \"master\"");
         }
-        let is_reserved = (101..=100 + 2 * MEASURED).any(|number| Write::new(number) == *write);
-        (is_reserved || earlier.iter().any(|timed| timed.request() == Some(write)))
+        (is_reserved(*write) || earlier.iter().any(|timed| timed.request() == Some(write)))
             .then_some("each write has its own number, and 101 to 106 are used after the storm")
     }
 
@@ -130,17 +133,8 @@ impl World for ThirtyReplicasWorld {
         harden(Self::schedule(rng), MASTER + 1..Self::MEMBERS, Self::STORM, rng)
     }
 
-    /// Two replicas are cut off until the storm ends and miss a few writes, or one is down and misses many.
     fn long(number: u64, _: &mut Rng) -> Vec<Timed<Write>> {
-        let at = |number| Millis(PAUSE.0 * u64::from(number));
-        let (mut schedule, count) = match number {
-            0 => ([1, Self::MEMBERS - 1].map(|member| isolate(member, at(1), Self::LONG_STORM)).to_vec(), 8),
-            _ => (vec![fault(at(1), Disruption::Crash { member: 2, steps: 0, after: at(MISSED) })], MISSED),
-        };
-        // The writes after the storm are numbered from 101.
-        let write = |number| Timed { at: at(number), act: Act::Request(MASTER, Write::new(1000 + number)) };
-        schedule.extend((1..=count).map(write));
-        schedule
+        long_storms::STORMS[(number % Self::LONG_RUNS) as usize]()
     }
 
     /// A few writes, or writes without a break.
@@ -156,13 +150,21 @@ impl World for ThirtyReplicasWorld {
 
     fn asked(&mut self, by: Id, write: &Write, context: &mut Context<Write>) {
         let at = context.now;
+        // A write at the very end of the storm means that the clients do not stop. No random storm has one.
+        if at == context.storm_end {
+            self.awaited = Some(self.history.len());
+        }
         self.pending.push(Written { write: *write, at, last: at, by, report: 0, calm: self.calm_writes });
     }
 
     fn reported(&mut self, by: Id, write: Write, context: &mut Context<Write>) -> Result<(), Lost> {
         let now = context.now;
         let index = self.copies[by];
-        let known = self.history.iter().position(|written| written.write == write);
+        // A long storm has hundreds of writes, so search for this one only if it is not the expected one.
+        let known = match self.history.get(index) {
+            Some(next) if next.write == write => Some(index),
+            _ => self.history.iter().position(|written| written.write == write),
+        };
         if let Some(earlier) = known.and_then(|known| self.added[by].get(known)) {
             return Err(Lost::safe(COPY, format!("{} adds {write:?} for the second time", Self::name(by)))
                 .about([by])
@@ -182,6 +184,10 @@ impl World for ThirtyReplicasWorld {
         self.copies[by] += 1;
         self.added[by].push(context.reports);
         Ok(())
+    }
+
+    fn saved(&mut self, member: Id, _: &[u8]) {
+        self.has_saved[member] = true;
     }
 
     fn crashed(&mut self, member: Id, _: &mut Context<Write>) {
@@ -250,17 +256,20 @@ impl ThirtyReplicasWorld {
         writes.max_by_key(|written| written.last.since(written.at))
     }
 
-    /// A line for the verdict, if the member has reported writes, then crashed, and added none since.
+    /// Lines for the verdict, if the member has reported writes, then crashed, and added none since.
     fn erased_reports(&self, member: Id) -> String {
         if self.copies[member] > 0 || self.erased[member] == 0 {
             return String::new();
         }
-        format!(
-            "\n{} reported {:?} before it crashed, but not since\n\
-             a crash empties a node's copy, so it must report every write again after a restart",
-            Self::name(member),
-            self.history[0].write
-        )
+
+        // The judge cannot read a save, so it does not know whether the writes are in it.
+        let consequence = if self.has_saved[member] {
+            "it must load or fetch every write after a restart, and report it again"
+        } else {
+            "it has saved nothing, so it must fetch every write from another node"
+        };
+        let (name, first) = (Self::name(member), self.history[0].write);
+        format!("\n{name} had {first:?}, but a crash has emptied its copy\n{consequence}")
     }
 
     /// Writes once more, unless every replica has the `awaited` writes.
@@ -277,10 +286,22 @@ impl ThirtyReplicasWorld {
                 + &self.erased_reports(behind);
             return Err(Lost::live("A replica catches up while clients keep writing.", seen).about([behind]));
         }
-        // Shrinking removes writes, so skip all numbers that a small storm may have used.
-        let scheduled = (Self::STORM.0 / PAUSE.0) as usize;
-        context.ask(MASTER, Write::new((scheduled + all + self.pending.len() + 1) as u32));
+        context.ask(MASTER, self.unused_write());
         Ok(())
+    }
+
+    /// A write that differs from all earlier ones, and from those that are measured later.
+    fn unused_write(&self) -> Write {
+        let written = || self.history.iter().chain(&self.pending);
+        // Shrinking removes writes, so skip all numbers that a small storm may have used.
+        let mut number = (Self::STORM.0 / PAUSE.0) as u32 + written().count() as u32;
+        loop {
+            number += 1;
+            let write = Write::new(number);
+            if !is_reserved(write) && written().all(|written| written.write != write) {
+                return write;
+            }
+        }
     }
 
     /// Explains why this write is not the member's next one.
@@ -329,4 +350,9 @@ impl ThirtyReplicasWorld {
         }
         Err(Lost::live(promise, seen).about([first]))
     }
+}
+
+/// Whether the world uses this write after the storm.
+fn is_reserved(write: Write) -> bool {
+    (101..=100 + 2 * MEASURED).any(|number| Write::new(number) == write)
 }
