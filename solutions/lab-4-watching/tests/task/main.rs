@@ -12,11 +12,28 @@ mod witness;
 
 use design::launch;
 use mistakes::{Process as Wrong, *};
-use polls::{COUNTS_QUEUED_VOTES, DOWN_AT_START, KEEPS_VOTES, KEEPS_VOTES_WHILE_SILENT, Process as Polls};
+use polls::{
+    COUNTS_QUEUED_VOTES, DOWN_AT_START, KEEPS_VOTES, KEEPS_VOTES_WHILE_SILENT, OVERRULES_THE_OTHERS,
+    Process as Polls,
+};
 use solution_4::task::Process as Reference;
 use storm::Star::{Lean, Live, Safe};
+use storm::answers::stages::pass_every_stage;
 use storm::answers::{compare, earns, loses, loses_when_aimed, loses_when_long, loses_when_targeted};
 use storm::tasks::failure_detection::FailureDetectionWorld;
+use storm::{DEFAULT_SEEDS, LONG, Request};
+
+#[test]
+fn correct_designs_pass_every_stage() {
+    pass_every_stage::<FailureDetectionWorld>(&[
+        ("the reference", launch::<Reference>),
+        ("pings and failure reports", launch::<Wrong<0>>),
+        ("a short timeout", launch::<Wrong<JUMPY>>),
+        ("ten pings a second", launch::<Wrong<RESTLESS>>),
+        ("polls", launch::<Polls<0>>),
+        ("a heartbeat to one sentinel at a time", launch::<witness::Process<false>>),
+    ]);
+}
 
 #[test]
 fn the_correct_base_design_meets_all_criteria() {
@@ -112,6 +129,35 @@ fn long_storms_find_designs_that_forget_or_run_out() {
         Safe,
         running,
     );
+}
+
+#[test]
+fn a_long_one_way_cut_finds_a_sentinel_that_overrules_the_others() {
+    let design = launch::<Polls<OVERRULES_THE_OTHERS>>;
+    let verdict = "never paused\ndown: false";
+    loses_when_long::<FailureDetectionWorld>("refusals count in the end", design, Safe, verdict);
+}
+
+#[test]
+fn a_long_one_way_cut_finds_a_sentinel_that_gives_up_waiting() {
+    let design = launch::<Wrong<DECIDES_WHEN_ALONE>>;
+    loses_when_long::<FailureDetectionWorld>("the only survivor decides", design, Safe, "but it is running");
+}
+
+#[test]
+fn the_end_of_a_long_cut_finds_old_reports() {
+    let design = launch::<Wrong<REPEATS_OLD_REPORTS>>;
+
+    // An aimed storm finds this mistake first, so replay only the long storm in which a sentinel rejoins.
+    let request = Request { seeds: DEFAULT_SEEDS, only: Some(LONG.start + 3), until: None };
+    let judgement = storm::judge::<FailureDetectionWorld>(design, request, &mut |_| ());
+    assert!(!judgement.safe, "the sentinel should count the reports that were repeated for minutes");
+}
+
+#[test]
+fn a_long_pause_finds_a_tilt_without_a_limit() {
+    let design = launch::<Wrong<TILT_GROWS>>;
+    loses_when_long::<FailureDetectionWorld>("TILT grows with the pause", design, Live, "has not noticed it");
 }
 
 #[test]

@@ -1,5 +1,7 @@
 //! Sentinels that exchange failure reports, with one mistake enabled at a time.
 
+use std::collections::BTreeSet;
+
 use core_types::Millis;
 use design::failure_detection::{FailureDetection, MASTER, Master};
 use design::{Id, Io, Member};
@@ -21,6 +23,12 @@ pub const IGNORES_OWN_PAUSE: u8 = 12;
 pub const QUORUM_SHRINKS: u8 = 13;
 pub const UNLIMITED_BACKOFF: u8 = 14;
 pub const NEEDS_FIRST_REPLY: u8 = 15;
+/// After two minutes without any message, a sentinel assumes that it is the only survivor.
+pub const DECIDES_WHEN_ALONE: u8 = 16;
+/// A failure report is repeated until it is acknowledged, even if the master has replied in the meantime.
+pub const REPEATS_OLD_REPORTS: u8 = 17;
+/// The longer a sentinel was paused, the longer it distrusts the failure reports.
+pub const TILT_GROWS: u8 = 18;
 
 pub struct Process<const MISTAKE: u8> {
     heard: Millis,
@@ -34,6 +42,9 @@ pub struct Process<const MISTAKE: u8> {
     false_alarms: u64,
     has_heard: bool,
     next_ping: Millis,
+    last_message: Millis,
+    /// The sentinels that have not acknowledged the last failure report.
+    unacked: BTreeSet<Id>,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -41,6 +52,7 @@ pub enum Message {
     Ping,
     Pong,
     Silent,
+    Ack,
 }
 
 impl<const MISTAKE: u8> Member for Process<MISTAKE> {
@@ -61,10 +73,13 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
             false_alarms: 0,
             has_heard: false,
             next_ping: Millis::ZERO,
+            last_message: io.now(),
+            unacked: BTreeSet::new(),
         }
     }
 
     fn message(&mut self, from: Id, message: Message, io: &mut Io<Self>) {
+        self.last_message = io.now();
         match message {
             Message::Ping => io.send(from, Message::Pong),
             Message::Pong => {
@@ -76,7 +91,13 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
                     io.report(Master::Up);
                 }
             }
-            Message::Silent => self.add_report(from, io),
+            Message::Silent => {
+                self.add_report(from, io);
+                if MISTAKE == REPEATS_OLD_REPORTS {
+                    io.send(from, Message::Ack);
+                }
+            }
+            Message::Ack => _ = self.unacked.remove(&from),
         }
     }
 
@@ -84,8 +105,10 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
         if io.me() == MASTER {
             return;
         }
-        if io.now().since(self.last_alarm) > Millis(1200) && MISTAKE != IGNORES_OWN_PAUSE {
-            self.tilt_until = io.now() + Millis(1100);
+        let gap = io.now().since(self.last_alarm);
+        if gap > Millis(1200) && MISTAKE != IGNORES_OWN_PAUSE {
+            let extra = if MISTAKE == TILT_GROWS { gap.0 / 5 } else { 0 };
+            self.tilt_until = io.now() + Millis(1100 + extra);
         }
         self.last_alarm = io.now();
         let silence = io.now().since(self.heard);
@@ -109,7 +132,11 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
             _ => 3900,
         };
         if silence < Millis(timeout) || MISTAKE == NEEDS_FIRST_REPLY && !self.has_heard {
+            self.unacked.iter().for_each(|other| io.send(*other, Message::Silent));
             return;
+        }
+        if MISTAKE == REPEATS_OLD_REPORTS {
+            self.unacked = io.others().filter(|other| *other != MASTER).collect();
         }
         io.alarm(Millis(100));
         self.add_report(io.me(), io);
@@ -121,6 +148,7 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
             ALONE => 1,
             TWO_ARE_ENOUGH => 2,
             QUORUM_SHRINKS if silence > Millis::from_secs(60) => 2,
+            DECIDES_WHEN_ALONE if io.now().since(self.last_message) > Millis::from_secs(120) => 1,
             ALL_MUST_AGREE => 5,
             _ => 3,
         };

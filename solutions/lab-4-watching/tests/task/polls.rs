@@ -11,6 +11,8 @@ pub const KEEPS_VOTES: u8 = 1;
 pub const KEEPS_VOTES_WHILE_SILENT: u8 = 2;
 pub const COUNTS_QUEUED_VOTES: u8 = 3;
 pub const DOWN_AT_START: u8 = 4;
+/// After 2000 refusals, a sentinel takes any vote for agreement, so that a dispute does not last for ever.
+pub const OVERRULES_THE_OTHERS: u8 = 5;
 
 const BEAT: Millis = Millis(500);
 const TIMEOUT: Millis = Millis(4000);
@@ -21,6 +23,8 @@ pub struct Process<const MISTAKE: u8> {
     /// When the current poll began. The time also identifies the poll.
     poll: Option<u64>,
     votes: BTreeSet<Id>,
+    /// How many votes have contradicted this sentinel since the last heartbeat.
+    refusals: u64,
     view: Master,
 }
 
@@ -43,7 +47,7 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
             view = Master::Down;
             io.report(view);
         }
-        Process { heard: io.now(), poll: None, votes: BTreeSet::new(), view }
+        Process { heard: io.now(), poll: None, votes: BTreeSet::new(), refusals: 0, view }
     }
 
     fn message(&mut self, from: Id, message: Message, io: &mut Io<Self>) {
@@ -51,6 +55,7 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
         match message {
             Message::Beat => {
                 (self.heard, self.poll, self.view) = (io.now(), None, Master::Up);
+                self.refusals = 0;
                 if MISTAKE != KEEPS_VOTES {
                     self.votes.clear();
                 }
@@ -59,7 +64,8 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
             Message::IsDown { poll } => {
                 io.send(from, Message::Vote { poll, down: io.now().since(self.heard) >= TIMEOUT });
             }
-            Message::Vote { down: false, .. } => {
+            Message::Vote { down: false, .. } if MISTAKE != OVERRULES_THE_OTHERS || self.refusals < 2000 => {
+                self.refusals += 1;
                 self.votes.remove(&from);
             }
             Message::Vote { poll, .. } => {

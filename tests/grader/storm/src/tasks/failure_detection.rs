@@ -1,5 +1,8 @@
 //! Task 4: a dead master is detected in time, and a slow one is not reported as dead.
 
+mod long_storms;
+mod stages;
+
 use core_types::{Millis, Rng};
 use design::failure_detection::{FailureDetection, MASTER, Master};
 use design::{Id, Task};
@@ -7,7 +10,9 @@ use design::{Id, Task};
 use crate::cost::{Evidence, Measured, Span};
 use crate::disruption::sort_by_time;
 use crate::targeted::fault;
-use crate::{Act, Context, Disruption, Figure, Judged, Limits, Lost, Members, Meter, Small, Timed, World};
+use crate::{
+    Act, Context, Disruption, Figure, Judged, Limits, Lost, Members, Meter, Small, Stage, Timed, World,
+};
 
 /// This task has no requests.
 type Nothing = <FailureDetection as Task>::Request;
@@ -38,8 +43,6 @@ const DEADLINE: Millis = Millis(10_000);
 const GRACE: Millis = Millis(3000);
 /// The longest delay of a message to a faulty sentinel.
 const MAX_DELAY: Millis = Millis(900);
-/// The master's pause in a long storm.
-const LONG_PAUSE: Millis = Millis(60_000);
 
 impl Judged for FailureDetection {
     type World = FailureDetectionWorld;
@@ -51,13 +54,14 @@ impl World for FailureDetectionWorld {
     const MEMBERS: usize = 6;
     const STORM: Millis = Millis(20_000);
     const CALM: Millis = Millis(SETTLES.0 + QUIET.0 + DEADLINE.0);
-    const LONG_RUNS: u64 = 2;
+    const LONG_RUNS: u64 = long_storms::STORMS.len() as u64;
     const LONG_STORM: Millis = Millis(300_000);
     const LOSS: u64 = 10;
     const FIGURES: &'static [Figure] = &[
         Figure { name: "false alarms in 100 storms", unit: "", most: 30, reference: 13 },
         Figure { name: "messages per second, without faults", unit: "", most: 12, reference: 6 },
     ];
+    const STAGES: &'static [Stage<Self>] = stages::STAGES;
     // If messages could be held back for longer, no design could tell an old outage from a current one.
     const SEARCH: Limits = Limits {
         phase: Millis(7000),
@@ -120,19 +124,8 @@ impl World for FailureDetectionWorld {
         storm
     }
 
-    /// Two sentinels are partitioned off together for the whole storm, or the master is paused at its end.
     fn long(number: u64, rng: &mut Rng) -> Vec<Timed<Nothing>> {
-        let from = Members::from_iter(pick_two(rng));
-        vec![match number {
-            0 => fault(
-                SETTLES,
-                Disruption::Cut { from, to: from.others(), both: true, lasts: Self::LONG_STORM },
-            ),
-            _ => fault(
-                Self::LONG_STORM.since(LONG_PAUSE),
-                Disruption::Pause { member: MASTER, lasts: LONG_PAUSE },
-            ),
-        }]
+        long_storms::schedule(number, rng)
     }
 
     /// The master is paused once, usually for long enough to be reported, or not at all. At the end, when it

@@ -1,0 +1,84 @@
+use core_types::Millis;
+use design::failure_detection::{FailureDetection, MASTER, Master};
+use design::{Id, Io, Member};
+use serde::{Deserialize, Serialize};
+
+// <exercise 4.10>
+use std::collections::BTreeSet;
+
+/// The master sends heartbeats. A sentinel that stops receiving them sends failure reports to the others, and
+/// declares the master dead when a quorum agrees.
+pub struct Process {
+    /// The other sentinels whose failure reports have arrived. It is a set, so that each counts only once.
+    reporters: BTreeSet<Id>,
+    /// What this sentinel has last passed to `io.report`.
+    reported: Master,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+pub enum Message {
+    /// From the master: it is alive.
+    Heartbeat,
+    /// From a sentinel: the master's heartbeats have stopped.
+    FailureReport,
+}
+
+/// One message in ten is lost, so many heartbeats must fit into the timeout.
+const HEARTBEAT_INTERVAL: Millis = Millis(500);
+/// A longer timeout mistakes fewer pauses for a crash, but must leave time to agree within five seconds.
+const TIMEOUT: Millis = Millis(4300);
+/// One sentinel may only have lost its own link, so it needs a second opinion.
+const QUORUM: usize = 2;
+/// Messages can be lost, so a sentinel repeats its failure report in rounds of this length.
+const ROUND: Millis = Millis(100);
+
+impl Member for Process {
+    type Task = FailureDetection;
+    type Message = Message;
+    type Disk = ();
+
+    fn start(_disk: Option<()>, io: &mut Io<Self>) -> Self {
+        io.alarm(if io.me() == MASTER { HEARTBEAT_INTERVAL } else { TIMEOUT });
+        Process { reporters: BTreeSet::new(), reported: Master::Up }
+    }
+
+    fn message(&mut self, from: Id, message: Message, io: &mut Io<Self>) {
+        match message {
+            Message::Heartbeat => {
+                self.report(Master::Up, io);
+                io.alarm(TIMEOUT);
+            }
+            Message::FailureReport => {
+                self.reporters.insert(from);
+            }
+        }
+    }
+
+    /// On the master, a heartbeat is due. On a sentinel, the master has timed out, or a round is over.
+    fn alarm(&mut self, io: &mut Io<Self>) {
+        if io.me() == MASTER {
+            io.others().for_each(|sentinel| io.send(sentinel, Message::Heartbeat));
+            return io.alarm(HEARTBEAT_INTERVAL);
+        }
+
+        // This sentinel suspects the master too, so it counts itself.
+        let has_quorum = self.reporters.len() + 1 >= QUORUM;
+        if has_quorum {
+            self.report(Master::Down, io);
+        }
+
+        io.others().filter(|id| *id != MASTER).for_each(|id| io.send(id, Message::FailureReport));
+        io.alarm(ROUND);
+    }
+}
+
+impl Process {
+    /// Reports the master's state if it has changed.
+    fn report(&mut self, master: Master, io: &mut Io<Self>) {
+        if self.reported != master {
+            self.reported = master;
+            io.report(master);
+        }
+    }
+}
+// </exercise>
