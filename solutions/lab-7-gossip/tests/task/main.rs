@@ -10,15 +10,32 @@ mod redis;
 mod reliable_broadcast;
 mod ring;
 
-use design::launch;
+use core_types::Rng;
+use design::failure_gossip::FailureGossip;
+use design::{Launch, launch};
 use mistakes::{Process as Wrong, *};
 use solution_7::task::Process as Reference;
 use storm::Star::{Lean, Live, Safe};
+use storm::answers::stages::pass_every_stage;
 use storm::answers::{compare, loses, loses_when_long, loses_when_targeted};
 use storm::tasks::failure_gossip::FailureGossipWorld;
+use storm::{End, LONG, World, run};
 
 const NEVER_ARRIVES: &str = "The news of a death reaches every live node.";
+const FORGOTTEN: &str = "reaches every live node\nNews(";
 const NOT_REPEATED: &str = "and then crashed, which erases its reports";
+
+#[test]
+fn correct_designs_pass_every_stage() {
+    pass_every_stage::<FailureGossipWorld>(&[
+        ("the reference", launch::<Reference>),
+        ("a ring", launch::<ring::Process>),
+        ("reliable broadcast", launch::<reliable_broadcast::Process>),
+        ("Redis's packets", launch::<redis::Process>),
+        ("everybody tells everybody", launch::<Wrong<TELLS_ALL>>),
+        ("compared without a pause", launch::<Wrong<RESTLESS>>),
+    ]);
+}
 
 #[test]
 fn news_that_never_arrives_is_not_live() {
@@ -63,19 +80,52 @@ fn reporting_a_live_node_fails_the_safety_criterion() {
 
 #[test]
 fn long_storms_find_designs_that_forget_or_run_out() {
-    let forgotten = "reaches every live node\nNews(";
     loses_when_long::<FailureGossipWorld>(
         "a message holds the last ten deaths",
         launch::<Wrong<LAST_TEN>>,
         Live,
-        forgotten,
+        FORGOTTEN,
     );
     loses_when_long::<FailureGossipWorld>(
         "old news is not passed on",
         launch::<Wrong<EXPIRES>>,
         Live,
-        forgotten,
+        FORGOTTEN,
     );
+}
+
+#[test]
+fn a_one_way_cut_finds_a_design_that_gives_up() {
+    let design = launch::<Wrong<GIVES_UP>>;
+    assert_eq!(failed_long_storms(design), [2]);
+    loses_when_long::<FailureGossipWorld>("a node that is not heard gives up", design, Live, FORGOTTEN);
+}
+
+#[test]
+fn a_return_between_deaths_finds_a_queue_that_overflows() {
+    assert_eq!(failed_long_storms(launch::<reliable_broadcast::Process<16>>), [3]);
+}
+
+#[test]
+fn diverged_halves_find_a_design_that_does_not_merge() {
+    let design = launch::<Wrong<IGNORES_STALE>>;
+    assert_eq!(failed_long_storms(design), [4]);
+    loses_when_long::<FailureGossipWorld>(
+        "a list that lacks many deaths is ignored",
+        design,
+        Live,
+        FORGOTTEN,
+    );
+}
+
+/// The numbers of the long storms in which the design breaks a promise.
+fn failed_long_storms(design: Launch<FailureGossip>) -> Vec<u64> {
+    let fails = |number: &u64| {
+        let seed = LONG.start + number;
+        let schedule = FailureGossipWorld::long(*number, &mut Rng::new(seed));
+        matches!(run::<FailureGossipWorld>(design, seed, &schedule, None, None).end, End::Lost(_))
+    };
+    (0..FailureGossipWorld::LONG_RUNS).filter(fails).collect()
 }
 
 #[test]

@@ -15,6 +15,8 @@ pub const FOUR_AT_MOST: u8 = 7;
 pub const LAST_TEN: u8 = 8;
 pub const EXPIRES: u8 = 9;
 pub const SILENCE_IS_DEATH: u8 = 10;
+pub const GIVES_UP: u8 = 11;
+pub const IGNORES_STALE: u8 = 12;
 
 pub struct Process<const MISTAKE: u8> {
     dead: Vec<Id>,
@@ -22,6 +24,8 @@ pub struct Process<const MISTAKE: u8> {
     rounds: u32,
     /// The number of alarms since the last message.
     silence: u32,
+    /// How many messages in a row have lacked a death that this node knows of.
+    ignored: u32,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -33,7 +37,7 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
     type Disk = Vec<Id>;
 
     fn start(disk: Option<Vec<Id>>, io: &mut Io<Self>) -> Self {
-        let process = Process { dead: disk.unwrap_or_default(), rounds: 0, silence: 0 };
+        let process = Process { dead: disk.unwrap_or_default(), rounds: 0, silence: 0, ignored: 0 };
         if MISTAKE != SILENT_RETURN {
             process.dead.iter().for_each(|node| io.report(Dead(*node)));
         }
@@ -49,10 +53,14 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
 
     fn message(&mut self, from: Id, News(nodes): News, io: &mut Io<Self>) {
         self.silence = 0;
-        let knows_more = self.news().0.iter().any(|node| !nodes.contains(node));
-        self.learn(&nodes, io);
+        let lacking = self.news().0.iter().filter(|node| !nodes.contains(node)).count();
+        self.ignored = if lacking > 0 { self.ignored + 1 } else { 0 };
+        let is_stale = MISTAKE == IGNORES_STALE && lacking > 8;
+        if !is_stale {
+            self.learn(&nodes, io);
+        }
         // Two truncated lists may never become equal, and the replies would not end.
-        if knows_more && (MISTAKE != LAST_TEN || nodes.len() < 10) {
+        if lacking > 0 && nodes.len() < Self::CAPACITY && !self.has_given_up() {
             io.send(from, self.news());
         }
     }
@@ -75,15 +83,21 @@ impl<const MISTAKE: u8> Process<MISTAKE> {
         _ => 450,
     });
 
+    /// How many of the latest deaths fit into a message.
+    const CAPACITY: usize = if MISTAKE == LAST_TEN { 10 } else { usize::MAX };
+
+    /// Whether this node has stopped sending, because the others do not seem to listen.
+    fn has_given_up(&self) -> bool {
+        MISTAKE == GIVES_UP && self.ignored > 50
+    }
+
     fn news(&self) -> News {
         let mut dead = self.dead.clone();
         if MISTAKE == FOUR_AT_MOST {
             dead.sort_unstable();
             dead.truncate(4);
         }
-        if MISTAKE == LAST_TEN {
-            dead.drain(..dead.len().saturating_sub(10));
-        }
+        dead.drain(..dead.len().saturating_sub(Self::CAPACITY));
         if MISTAKE == EXPIRES && self.rounds > 50 {
             dead.clear();
         }
@@ -109,6 +123,9 @@ impl<const MISTAKE: u8> Process<MISTAKE> {
     }
 
     fn gossip(&self, others: usize, io: &mut Io<Self>) {
+        if self.has_given_up() {
+            return;
+        }
         for _ in 0..others {
             let other = io.random(0..io.members() as u64) as Id;
             io.send(other, self.news());

@@ -6,8 +6,9 @@ use design::failure_gossip::{Dead, FailureGossip};
 use design::{Id, Io, Member};
 use serde::{Deserialize, Serialize};
 
+/// A limit on the unacknowledged notifications for one receiver is a mistake: a full queue is flushed.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct Process {
+pub struct Process<const QUEUE_LIMIT: usize = { usize::MAX }> {
     dead: Vec<Id>,
     /// Unacknowledged notifications, as (receiver, dead node).
     tell: Vec<(Id, Id)>,
@@ -19,12 +20,12 @@ pub enum Message {
     Heard(Id),
 }
 
-impl Member for Process {
+impl<const QUEUE_LIMIT: usize> Member for Process<QUEUE_LIMIT> {
     type Task = FailureGossip;
     type Message = Message;
-    type Disk = Process;
+    type Disk = Self;
 
-    fn start(disk: Option<Process>, io: &mut Io<Self>) -> Self {
+    fn start(disk: Option<Self>, io: &mut Io<Self>) -> Self {
         let process = disk.unwrap_or_default();
         process.dead.iter().for_each(|node| io.report(Dead(*node)));
         io.alarm(Millis(1));
@@ -32,7 +33,13 @@ impl Member for Process {
     }
 
     fn request(&mut self, Dead(node): Dead, io: &mut Io<Self>) {
-        self.tell.extend(io.others().map(|other| (other, node)));
+        for other in io.others() {
+            let queued = self.tell.iter().filter(|(receiver, _)| *receiver == other).count();
+            if queued >= QUEUE_LIMIT {
+                self.tell.retain(|(receiver, _)| *receiver != other);
+            }
+            self.tell.push((other, node));
+        }
         self.learn(node, io);
         io.alarm(Millis(1));
     }
@@ -53,7 +60,7 @@ impl Member for Process {
     }
 }
 
-impl Process {
+impl<const QUEUE_LIMIT: usize> Process<QUEUE_LIMIT> {
     fn learn(&mut self, node: Id, io: &mut Io<Self>) {
         if !self.dead.contains(&node) {
             self.dead.push(node);

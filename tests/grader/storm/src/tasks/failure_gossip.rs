@@ -1,5 +1,8 @@
 //! Task 7: a hundred nodes all learn of a death, although a third of the packets are lost.
 
+mod long;
+mod stages;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use core_types::{Millis, Rng};
@@ -10,8 +13,8 @@ use crate::cost::{Evidence, Measured, Span};
 use crate::disruption::sort_by_time;
 use crate::targeted::{fault, harden, isolate};
 use crate::{
-    Act, Context, Disruption, DisruptionMix, Figure, Judged, Limits, Lost, Members, Meter, Small, Timed,
-    World,
+    Act, Context, Disruption, DisruptionMix, Figure, Judged, Limits, Lost, Members, Meter, Small, Stage,
+    Timed, World,
 };
 
 /// A hundred nodes, some of which die in the storm. Each death has one witness, which is replaced if it dies.
@@ -44,10 +47,14 @@ const RACK: usize = 6;
 /// How long a witness is cut off in some targeted storms, and the most deaths that it notices meanwhile.
 const ISOLATION: Millis = Millis(1000);
 const MAX_UNTOLD: u64 = 4;
-/// The number of deaths in a long storm, one each second.
-const LONG_DEATHS: usize = 20;
-/// The wake-up token for the deadline. Any other token is a dead node that may need a new witness.
+/// How long after the storm a held copy of a message can arrive.
+const LAST_COPY: Millis = Millis(1000);
+/// How long after the storm a run whose cost is not measured may end, if all nodes know of all deaths.
+const EARLY_END: Millis = Millis(LAST_COPY.0 + 200);
+/// The wake-up tokens for the deadline and the early end. Any other token is a dead node that may need a new
+/// witness.
 const ALL_SHOULD_KNOW: u64 = 1000;
+const ALL_MAY_KNOW: u64 = 1001;
 
 const IN_TIME_RULE: &str = "Five seconds after the storm, every live node knows which nodes have died.";
 const ARRIVAL_RULE: &str = "The news of a death reaches every live node.";
@@ -63,11 +70,12 @@ impl World for FailureGossipWorld {
     const MEMBERS: usize = 100;
     const STORM: Millis = Millis(3000);
     const CALM: Millis = DEADLINE;
-    const LONG_RUNS: u64 = 2;
+    const LONG_RUNS: u64 = long::STORMS.len() as u64;
     const LONG_STORM: Millis = Millis(60_000);
     const LOSS: u64 = 33;
     const FIGURES: &'static [Figure] =
         &[Figure { name: "the busiest node sends", unit: "bytes/s", most: 330, reference: 167 }];
+    const STAGES: &'static [Stage<Self>] = stages::STAGES;
     const SEARCH: Limits = Limits {
         phase: Millis(1000),
         max_delay: Self::STORM,
@@ -120,21 +128,8 @@ impl World for FailureGossipWorld {
         storm
     }
 
-    /// One node is down or isolated until the news of many deaths is old. If it is isolated, it is also the
-    /// only witness of the first death.
     fn long(number: u64, rng: &mut Rng) -> Vec<Timed<Dead>> {
-        let (absent, lasts) = (rng.below(Self::MEMBERS as u64) as Id, Self::LONG_STORM);
-        let mut storm = vec![match number {
-            0 => fault(Millis(1), Disruption::Crash { member: absent, steps: 0, after: lasts }),
-            _ => isolate(absent, Millis(1), lasts),
-        }];
-        for death in 1..=LONG_DEATHS {
-            // The dead nodes are four apart, so no witness is among them.
-            let node = (absent + 4 * death) % Self::MEMBERS;
-            let witness = if number > 0 && death == 1 { absent } else { (node + 1) % Self::MEMBERS };
-            storm.push(Timed { at: Millis(1000 * death as u64), act: Act::Request(witness, Dead(node)) });
-        }
-        storm
+        long::STORMS[number as usize % long::STORMS.len()](rng)
     }
 
     /// One to three deaths. Often one node witnesses several of them, or is told of the same death twice.
@@ -156,7 +151,7 @@ impl World for FailureGossipWorld {
         }
         if rng.chance(25) {
             // Copies of the first messages arrive at any time until shortly after the storm.
-            let until = Millis(rng.between(at.0, Self::STORM.0 + 1000));
+            let until = Millis(rng.between(at.0, Self::STORM.0 + LAST_COPY.0));
             let hold = Disruption::Hold { from: Members::ALL, to: Members::ALL, lasts: Millis(100), until };
             schedule.push(fault(schedule[0].at, hold));
         }
@@ -193,14 +188,24 @@ impl World for FailureGossipWorld {
 
     fn calm(&mut self, context: &mut Context<Dead>) {
         context.wake(IN_TIME, ALL_SHOULD_KNOW);
+
+        // Most calls of a run are idle gossip after the news has spread. The random and the long storms still
+        // run to the deadline, so they find a design that takes a long silence for a death.
+        if context.is_targeted && context.storm_end == Self::STORM {
+            context.wake(EARLY_END, ALL_MAY_KNOW);
+        }
     }
 
     fn woken(&mut self, token: u64, context: &mut Context<Dead>) -> Result<(), Lost> {
+        if token == ALL_MAY_KNOW {
+            if self.unaware(context).is_none() {
+                self.count_bytes(context);
+                context.finish();
+            }
+            return Ok(());
+        }
         if token == ALL_SHOULD_KNOW {
-            self.bytes = context.lines.iter().map(|line| line.bytes).max().unwrap_or_default();
-            self.busiest = context.lines.iter().position(|line| line.bytes == self.bytes).unwrap_or_default();
-            self.all_bytes = context.meter.bytes;
-            self.counted_at = context.now;
+            self.count_bytes(context);
             self.late = self.unaware(context).map(|gap| gap.violation(IN_TIME_RULE, context));
             if self.late.is_none() {
                 context.finish();
@@ -238,6 +243,13 @@ impl World for FailureGossipWorld {
 }
 
 impl FailureGossipWorld {
+    fn count_bytes(&mut self, context: &Context<Dead>) {
+        self.bytes = context.lines.iter().map(|line| line.bytes).max().unwrap_or_default();
+        self.busiest = context.lines.iter().position(|line| line.bytes == self.bytes).unwrap_or_default();
+        self.all_bytes = context.meter.bytes;
+        self.counted_at = context.now;
+    }
+
     /// A death that some running node does not report. If possible, it is one that a node has reported
     /// before a crash, because the timeline alone would suggest that this node knows of it.
     fn unaware(&self, context: &Context<Dead>) -> Option<Gap> {
