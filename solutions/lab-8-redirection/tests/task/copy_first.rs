@@ -3,8 +3,19 @@
 
 use core_types::Millis;
 use design::live_migration::{Answer, Client, KEYS, Key, LiveMigration, Request, Value};
-use design::{Id, Io, Member};
+use design::{Id, Io, Member, launch};
 use serde::{Deserialize, Serialize};
+use storm::Star::Safe;
+use storm::answers::planted::Expected::Loses;
+use storm::answers::planted::{are_caught, has, timer};
+use storm::tasks::live_migration::LiveMigrationWorld;
+
+/// The handover is one short step, so only a cut that begins in that step finds this bug.
+#[test]
+fn a_handover_that_times_out_is_caught() {
+    let bugs = [("the source resumes after a timeout", Loses(Safe))];
+    are_caught::<LiveMigrationWorld>(launch::<Process>, [15_000, 30_000, 60_000], &bugs);
+}
 
 pub struct Process {
     slot: Slot,
@@ -14,6 +25,8 @@ pub struct Process {
     copy: Vec<(Key, Value)>,
     /// Clients that are blocked during the handover.
     waiting: Vec<(Client, Key)>,
+    /// When the handover began, or the node started.
+    blocked_at: Millis,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -50,7 +63,13 @@ impl Member for Process {
     fn start(disk: Option<Slot>, io: &mut Io<Self>) -> Self {
         let stage = if io.me() == 0 { Stage::Owner } else { Stage::Before };
         let slot = disk.unwrap_or(Slot { stage, keys: vec![Value::default(); KEYS], to: None, round: 0 });
-        let mut process = Process { slot, copied: vec![None; KEYS], copy: Vec::new(), waiting: Vec::new() };
+        let mut process = Process {
+            slot,
+            copied: vec![None; KEYS],
+            copy: Vec::new(),
+            waiting: Vec::new(),
+            blocked_at: io.now(),
+        };
         process.alarm(io);
         process
     }
@@ -105,10 +124,17 @@ impl Member for Process {
 
     fn alarm(&mut self, io: &mut Io<Self>) {
         let Some(to) = self.slot.to else { return };
+        let is_timed_out = self.slot.stage == Stage::Leaving && io.now().since(self.blocked_at) > timer();
+        if is_timed_out && has("the source resumes after a timeout") {
+            self.slot.stage = Stage::Owner;
+            self.copied.fill(None);
+        }
+
         let keys = self.slot.keys.iter().copied().enumerate();
         let left: Vec<_> = keys.filter(|(key, value)| self.copied[*key] != Some(*value)).collect();
         if self.slot.stage == Stage::Owner && left.len() <= 2 {
             self.slot.stage = Stage::Leaving;
+            self.blocked_at = io.now();
             io.save(&self.slot);
         }
         match self.slot.stage {

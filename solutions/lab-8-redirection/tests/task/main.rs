@@ -5,6 +5,7 @@
 mod starter;
 
 mod copy_first;
+mod fetch;
 mod mistakes;
 mod planted;
 mod redis;
@@ -14,8 +15,21 @@ use design::launch;
 use mistakes::{Process as Wrong, *};
 use solution_8::task::Process as Reference;
 use storm::Star::{Lean, Live, Safe};
-use storm::answers::{compare, loses, loses_when_aimed, loses_when_long, loses_when_targeted};
+use storm::answers::stages::pass_every_stage;
+use storm::answers::{compare, earns, loses, loses_when_aimed, loses_when_long, loses_when_targeted};
 use storm::tasks::live_migration::LiveMigrationWorld;
+
+#[test]
+fn correct_designs_pass_every_stage() {
+    pass_every_stage::<LiveMigrationWorld>(&[
+        ("the reference", launch::<Reference>),
+        ("as Redis does it", launch::<redis::Process>),
+        ("the source sends", launch::<Wrong<NONE>>),
+        ("all keys in one message", launch::<Wrong<ALL_AT_ONCE>>),
+        ("copied first", launch::<copy_first::Process>),
+        ("clients wait at the target", launch::<fetch::Process<false>>),
+    ]);
+}
 
 #[test]
 fn each_faulty_design_fails_the_expected_criterion() {
@@ -103,6 +117,17 @@ fn long_storms_find_designs_that_forget_or_run_out() {
         launch::<Wrong<GIVES_UP>>,
         Live,
         moved,
+    );
+}
+
+#[test]
+fn a_long_cut_finds_a_source_that_thaws_a_key() {
+    earns::<LiveMigrationWorld>("clients wait at the target", launch::<fetch::Process<false>>);
+    loses_when_long::<LiveMigrationWorld>(
+        "a frozen key thaws after 10 s",
+        launch::<fetch::Process<true>>,
+        Safe,
+        "No key is lost or duplicated.\n~~Fetch(",
     );
 }
 

@@ -1,6 +1,8 @@
 //! Task 8: a slot is migrated while clients use it, and no key is lost or duplicated.
 
 mod disk;
+mod interruptions;
+mod stages;
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -12,10 +14,11 @@ use crate::cost::{Evidence, Measured, Span};
 use crate::disruption::sort_by_time;
 use crate::targeted::{fault, harden};
 use crate::{
-    Act, Context, Disruption, DisruptionMix, Figure, Judged, Limits, Lost, Members, Meter, Small, Timed,
-    World,
+    Act, Context, Disruption, DisruptionMix, Figure, Judged, Limits, Lost, Members, Meter, Small, Stage,
+    Timed, World,
 };
 use disk::Disk;
+use interruptions::{INTERRUPTIONS, power_failure_while_idle};
 
 /// A slot moves from node 0 to node 1 during the storm, and to node 2 after it. Clients ask the old owner
 /// first. After a long storm, node 0 is switched off before any client asks, so no request can help a key
@@ -92,8 +95,10 @@ const MAX_HOPS: usize = 5;
 
 /// The number of clients in a storm.
 const CLIENTS: u64 = 300;
-/// The number of clients in a long storm, and the number of keys that they use.
+/// The number of clients in a long storm.
 const LONG_CLIENTS: u64 = 600;
+/// The number of long storms whose fault lasts to their end, and the number of keys that their clients use.
+const OUTAGES: u64 = 3;
 const HOT_KEYS: u64 = 2;
 /// The interval between new clients during the second migration.
 const PACE: Millis = Millis(20);
@@ -210,9 +215,7 @@ impl LiveMigrationWorld {
         let finding = if found == 0 {
             "no disk holds that value any more, or a greater one".to_string()
         } else {
-            format!(
-                "{needed} keys have reached {value} or more, but all disks together hold only {found} of them"
-            )
+            format!("{needed} keys have reached {value} or more, but the disks hold at most {found} of them")
         };
         let seen = format!("{}\n{symptom}\n{finding}", reply.describe(key, value));
         Err(Lost::safe("Every key is always on some node's disk.", seen).with_report(reply.report))
@@ -257,6 +260,24 @@ fn duplicate_burst(rng: &mut Rng) -> [Timed<Request>; 2] {
     [fault(Millis::ZERO, double), fault(MOVES_AT + Millis(rng.between(1, 30)), pause)]
 }
 
+/// For a whole long storm, the target is down, or the link fails during the migration, or only the target's
+/// messages are lost. Most keys are never requested.
+fn outage(number: u64, rng: &mut Rng) -> Vec<Timed<Request>> {
+    let (from, to, lasts) = (Members::one(1), Members::one(0), LiveMigrationWorld::LONG_STORM);
+    let mut schedule = vec![match number {
+        0 => fault(Millis(1), Disruption::Crash { member: 1, steps: 0, after: lasts }),
+        _ => fault(MOVES_AT + Millis(30), Disruption::Cut { from, to, both: number == 1, lasts }),
+    }];
+    schedule.extend(orders(lasts));
+    let pace = lasts.0 / LONG_CLIENTS;
+    for client in 1..=LONG_CLIENTS {
+        let incr = Request::Incr(client, KEYS - 1 - (client % HOT_KEYS) as Key);
+        schedule
+            .push(Timed { at: Millis((client - 1) * pace + rng.below(pace)), act: Act::Request(0, incr) });
+    }
+    schedule
+}
+
 /// The operator's commands during the storm.
 fn orders(storm_end: Millis) -> Vec<Timed<Request>> {
     let times = (MOVES_AT.0..storm_end.0).step_by(ORDERS.0 as usize);
@@ -273,8 +294,8 @@ impl World for LiveMigrationWorld {
     const MEMBERS: usize = 3;
     const STORM: Millis = Millis(3000);
     const CALM: Millis = Millis(SETTLES.0 + QUIET_MOVE.0 + 2 * (KEYS as u64 + 1) * TIMEOUT.0);
-    const LONG_RUNS: u64 = 3;
-    const LONG_STORM: Millis = Millis(60_000);
+    const LONG_RUNS: u64 = OUTAGES + INTERRUPTIONS.len() as u64;
+    const LONG_STORM: Millis = Millis(70_000);
     const LINE: Option<u64> = Some(16);
     const FIGURES: &'static [Figure] = &[Figure {
         name: "longest wait of a client during a migration without faults",
@@ -282,6 +303,7 @@ impl World for LiveMigrationWorld {
         most: 40,
         reference: 14,
     }];
+    const STAGES: &'static [Stage<Self>] = stages::STAGES;
     const SEARCH: Limits = Limits {
         phase: Millis(500),
         max_delay: Millis(Self::STORM.0 + Self::CALM.0),
@@ -341,28 +363,18 @@ impl World for LiveMigrationWorld {
         }
         if rng.chance(50) {
             schedule.splice(..0, warm_up());
+        } else if rng.chance(35) {
+            power_failure_while_idle(&mut schedule, rng);
         }
         sort_by_time(&mut schedule);
         schedule
     }
 
-    /// The target is down, or the link fails during the migration, or only the target's messages are lost.
-    /// Most keys are never requested.
     fn long(number: u64, rng: &mut Rng) -> Vec<Timed<Request>> {
-        let (from, to, lasts) = (Members::one(1), Members::one(0), Self::LONG_STORM);
-        let mut schedule = vec![match number {
-            0 => fault(Millis(1), Disruption::Crash { member: 1, steps: 0, after: lasts }),
-            _ => fault(MOVES_AT + Millis(30), Disruption::Cut { from, to, both: number == 1, lasts }),
-        }];
-        schedule.extend(orders(lasts));
-        let pace = lasts.0 / LONG_CLIENTS;
-        for client in 1..=LONG_CLIENTS {
-            let incr = Request::Incr(client, KEYS - 1 - (client % HOT_KEYS) as Key);
-            schedule.push(Timed {
-                at: Millis((client - 1) * pace + rng.below(pace)),
-                act: Act::Request(0, incr),
-            });
-        }
+        let mut schedule = match number.checked_sub(OUTAGES) {
+            None => outage(number, rng),
+            Some(index) => INTERRUPTIONS[index as usize % INTERRUPTIONS.len()].schedule(rng),
+        };
         sort_by_time(&mut schedule);
         schedule
     }
