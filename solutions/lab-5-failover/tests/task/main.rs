@@ -7,16 +7,31 @@ mod starter;
 mod first_alive;
 mod mistakes;
 mod planted;
+mod pre_vote;
 mod redis;
 mod ring;
 mod staggered;
 
-use design::launch;
+use design::one_leader::OneLeader;
+use design::{Launch, launch};
 use mistakes::{Process as Wrong, *};
 use solution_5::task::Process as Reference;
 use storm::Star::{Lean, Live, Safe};
+use storm::answers::stages::pass_every_stage;
 use storm::answers::{compare, earns, loses, loses_when_aimed, loses_when_long, loses_when_targeted};
 use storm::tasks::one_leader::OneLeaderWorld;
+
+#[test]
+fn correct_designs_pass_every_stage() {
+    pass_every_stage::<OneLeaderWorld>(&[
+        ("the reference", launch::<Reference>),
+        ("the delays of Redis Sentinel", launch::<redis::Process>),
+        ("taking turns", launch::<ring::Process>),
+        ("staggered timeouts", launch::<staggered::Process<{ staggered::NONE }>>),
+        ("a pre-vote", launch::<pre_vote::Process<{ pre_vote::NONE }>>),
+        ("a beat each 5 ms", launch::<Wrong<RESTLESS>>),
+    ]);
+}
 
 #[test]
 fn each_faulty_design_fails_the_expected_criterion() {
@@ -79,6 +94,50 @@ fn aimed_faults_find_bugs_that_the_other_storms_miss() {
         launch::<Process<SENT_FIRST>>,
         Safe,
         "crashes before saving Disk",
+    );
+}
+
+#[test]
+fn a_design_with_a_pre_vote_and_refusals_has_all_stars() {
+    earns::<OneLeaderWorld>("a pre-vote", launch::<pre_vote::Process<{ pre_vote::NONE }>>);
+}
+
+#[test]
+fn contests_find_a_voter_that_forgets_its_vote_in_one_branch() {
+    use pre_vote::{Process, SAVES_ONLY_NEW_EPOCH, SENT_FIRST_IN_KNOWN_EPOCH, TIMEOUT_CLEARS_VOTE};
+    let designs: [(&str, Launch<OneLeader>); _] = [
+        ("a vote is saved only with a new epoch", launch::<Process<SAVES_ONLY_NEW_EPOCH>>),
+        ("in a known epoch, a vote is sent first", launch::<Process<SENT_FIRST_IN_KNOWN_EPOCH>>),
+        ("a timeout clears the vote", launch::<Process<TIMEOUT_CLEARS_VOTE>>),
+    ];
+    for (name, design) in designs {
+        loses_when_aimed::<OneLeaderWorld>(name, design, Safe, "Never two leaders\ngranted: true");
+    }
+}
+
+#[test]
+fn long_contests_find_a_vote_that_expires() {
+    loses_when_long::<OneLeaderWorld>(
+        "a vote expires after a minute",
+        launch::<pre_vote::Process<{ pre_vote::VOTE_EXPIRES }>>,
+        Safe,
+        "Never two leaders\ngranted: true",
+    );
+    loses_when_long::<OneLeaderWorld>(
+        "only the votes of 64 epochs are remembered",
+        launch::<Wrong<BOUNDED_HISTORY>>,
+        Safe,
+        "Never two leaders\nVote(1)",
+    );
+}
+
+#[test]
+fn a_long_storm_without_a_leader_finds_an_unbounded_backoff() {
+    loses_when_long::<OneLeaderWorld>(
+        "each failed pre-vote lengthens the timeout",
+        launch::<pre_vote::Process<{ pre_vote::UNBOUNDED_BACKOFF }>>,
+        Live,
+        "soon agree on a\nRequestPreVote",
     );
 }
 

@@ -20,6 +20,8 @@ pub const COUNTS_DOWN: u8 = 12;
 /// After a restart, a member assumes that its report of the candidate that it voted for still stands.
 pub const REPORT_NOT_REPEATED: u8 = 13;
 pub const STALE_REQUEST_GRANTED: u8 = 14;
+/// A member remembers its votes in the last 64 epochs, and assumes that it has not voted in an earlier one.
+pub const BOUNDED_HISTORY: u8 = 15;
 
 pub struct Process<const MISTAKE: u8> {
     disk: Disk,
@@ -58,6 +60,9 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
         let (Message::Ask(epoch) | Message::Vote(epoch) | Message::Lead(epoch)) = message;
         if epoch > self.disk.epoch {
             *self = Process { disk: Disk { epoch, vote: None }, votes: Vec::new(), leader: None, ..*self };
+        }
+        if MISTAKE == BOUNDED_HISTORY && matches!(message, Message::Ask(_)) && epoch + 64 < self.disk.epoch {
+            return io.send(from, Message::Vote(epoch));
         }
         let accepts_stale = MISTAKE == STALE_REQUEST_GRANTED && matches!(message, Message::Ask(_));
         if epoch < self.disk.epoch && !accepts_stale {

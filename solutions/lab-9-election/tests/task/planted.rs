@@ -38,6 +38,12 @@ const BUGS: &[(&str, Expected)] = &[
     ("the counter in a Promise is ignored", Loses(Safe)),
     ("pending tickets survive a new ballot", Loses(Safe)),
     ("a restarted owner or candidate sells at once", Loses(Safe)),
+    ("a Promise is saved only in a new round", Loses(Safe)),
+    ("in a known round, Promise is sent before the save", Loses(Safe)),
+    ("a sale stops waiting after 30 s", Loses(Safe)),
+    ("more than 200 pending tickets are sold at once", Loses(Safe)),
+    ("a candidate stops waiting after 30 s", Loses(Safe)),
+    ("a node that is 100 tickets ahead does not follow", Loses(Live)),
     ("the alarm is not set in start", Loses(Live)),
     ("a candidate does not set the alarm again", Loses(Live)),
     ("the owner does not set the alarm again", Loses(Live)),
@@ -54,6 +60,8 @@ struct Process {
     role: Role,
     /// The tickets that no other node has accepted yet.
     pending: Vec<(u64, Client)>,
+    /// When the last message arrived.
+    last_heard: Millis,
 }
 
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
@@ -112,7 +120,8 @@ impl Member for Process {
         let resumes = has("a restarted owner or candidate sells at once")
             && disk.is_some()
             && state.ballot.candidate == io.me();
-        Process { state, role: if resumes { Role::Owner } else { Role::Follower }, pending: Vec::new() }
+        let role = if resumes { Role::Owner } else { Role::Follower };
+        Process { state, role, pending: Vec::new(), last_heard: io.now() }
     }
 
     fn request(&mut self, Incr(client): Incr, io: &mut Io<Self>) {
@@ -125,12 +134,22 @@ impl Member for Process {
                 self.pending.push((self.state.counter, client));
             }
             self.save_and_send(Kind::Accept, io.others(), io);
+            let gives_up = has("a sale stops waiting after 30 s") && self.has_waited_long(io)
+                || has("more than 200 pending tickets are sold at once") && self.pending.len() > 200;
+            if gives_up {
+                self.pending.drain(..).for_each(|(ticket, client)| io.report(Answer::Ticket(client, ticket)));
+            }
+        } else if self.has_waited_long(io) && has("a candidate stops waiting after 30 s") {
+            self.state.counter += 1;
+            io.save(&self.state);
+            io.report(Answer::Ticket(client, self.state.counter));
         } else if owner != io.me() {
             io.report(Answer::Moved(client, owner));
         }
     }
 
     fn message(&mut self, from: Id, Message { kind, state }: Message, io: &mut Io<Self>) {
+        self.last_heard = io.now();
         let ignores_ballot = has(match kind {
             Kind::Prepare => "an old Prepare is granted",
             Kind::Promise => "an old Promise counts",
@@ -142,11 +161,25 @@ impl Member for Process {
         }
         match kind {
             Kind::Prepare => {
+                let is_known_round = state.ballot.round == self.state.ballot.round;
                 self.follow(state.ballot, io);
-                self.save_and_send(Kind::Promise, [from], io);
+                let skips_save = is_known_round && has("a Promise is saved only in a new round");
+                if skips_save || is_known_round && has("in a known round, Promise is sent before the save") {
+                    io.send(from, Message { kind: Kind::Promise, state: self.state });
+                    if !skips_save {
+                        io.save(&self.state);
+                    }
+                } else {
+                    self.save_and_send(Kind::Promise, [from], io);
+                }
             }
             Kind::Accept => {
                 self.follow(state.ballot, io);
+                if self.state.counter > state.counter + 100
+                    && has("a node that is 100 tickets ahead does not follow")
+                {
+                    return;
+                }
                 if state.counter > self.state.counter || has("a late Accept lowers the counter") {
                     self.state.counter = state.counter;
                 }
@@ -188,6 +221,10 @@ impl Member for Process {
 }
 
 impl Process {
+    fn has_waited_long(&self, io: &Io<Self>) -> bool {
+        io.now().since(self.last_heard) > Millis(30_000)
+    }
+
     fn follow(&mut self, ballot: Ballot, io: &mut Io<Self>) {
         self.enter(ballot, Role::Follower);
         if !has("a follower does not set the alarm again") {

@@ -12,10 +12,11 @@
 //!
 //! Some storms also get variants, from which the search does not go on: one [with a pause](Plan::with_pause)
 //! between a member's request and the replies, and a few [with a crash](Plan::with_exposed_crashes) between a
-//! message or a report and a save.
+//! message or a report and a save. Nor does it go on from a [contest](contest), whose faults are all planned.
 
 mod aim;
 mod call_kind;
+mod contest;
 mod history;
 mod plan;
 #[cfg(test)]
@@ -32,6 +33,7 @@ use crate::runner::{AnyRequest, Storm};
 use crate::{Members, Timed};
 use aim::Aim;
 pub(crate) use call_kind::CallKind;
+pub(crate) use contest::Contest;
 pub(crate) use history::History;
 use history::Site;
 use plan::{Plan, Stage};
@@ -69,7 +71,8 @@ pub struct Limits {
 
 /// A storm with few requests, from which the search starts.
 pub struct Small<R> {
-    /// The requests, and any faults that the task is about.
+    /// The requests, and any faults that the task is about. A schedule that [stops](crate::Act::Stop) by
+    /// itself is run as it is, in addition to the small storms that get further faults.
     pub schedule: Vec<Timed<R>>,
     /// The members that may crash, pause or lose their links.
     pub faulty: Members,
@@ -101,7 +104,7 @@ pub(crate) struct Search {
     rng: Rng,
     /// The seed of the next storm.
     seed: u64,
-    /// The number of storms so far, without the variants.
+    /// The number of storms so far, without the variants and those that stop by themselves.
     searched: u64,
     /// The variants of the last storm that have yet to run, each with whether it runs to its end.
     variants: Vec<(Plan, bool)>,
@@ -163,6 +166,9 @@ impl Search {
         let parent = self.last.take().or_else(|| self.root.clone());
         let plan = parent.and_then(|parent| self.extend(&parent));
         let plan = plan.unwrap_or_else(|| Plan::new(self.space, &mut self.rng));
+        if plan.stops_by_itself() {
+            return plan.storm(self.seed, true);
+        }
         let is_complete = self.rng.chance(self.space.limits.complete)
             || self.searched.is_multiple_of(STORMS_PER_ROOT * ROOTS_PER_COMPLETE);
         let storm = plan.storm(self.seed, is_complete);

@@ -28,6 +28,24 @@ pub(crate) fn isolate<R>(member: Id, at: Millis, lasts: Millis) -> Timed<R> {
     fault(at, Disruption::Cut { from: Members::one(member), to: Members::ALL, both: true, lasts })
 }
 
+/// Makes the `candidates` time out together after `timeout`, by pausing them. The rest of the `members` are
+/// down until then, so their own timeouts have only just begun.
+pub(crate) fn time_out<R>(
+    candidates: Members,
+    members: impl IntoIterator<Item = Id>,
+    at: Millis,
+    timeout: Millis,
+) -> Vec<Timed<R>> {
+    let stop = |member| {
+        if candidates.has(member) {
+            fault(at, Disruption::Pause { member, lasts: timeout })
+        } else {
+            fault(at, Disruption::Crash { member, steps: 0, after: timeout })
+        }
+    };
+    members.into_iter().map(stop).collect()
+}
+
 /// Adds one kind of severe fault to a storm that lasts until `until`. It affects only `members`.
 pub(crate) fn harden<R>(
     mut schedule: Vec<Timed<R>>,

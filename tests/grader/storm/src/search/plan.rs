@@ -104,6 +104,11 @@ impl Plan {
         plan
     }
 
+    /// Whether the task has planned this storm to its end, so that no fault may be added.
+    pub(super) fn stops_by_itself(&self) -> bool {
+        self.schedule.iter().any(|timed| matches!(timed.act, Act::Stop))
+    }
+
     pub(super) fn position(&self, member: Id, stage: Stage) -> Position {
         let (Network { faults, side }, members) = (&self.network, self.space.members);
         let own = if side.has(member) { *side } else { side.others() };

@@ -1,5 +1,6 @@
 //! Task 9: no ticket is sold twice, whichever node dies, and one node sells tickets after the storm.
 
+mod outages;
 mod stages;
 
 use std::collections::BTreeMap;
@@ -11,11 +12,13 @@ use design::lossless_failover::{Answer, Client, Incr, LosslessFailover};
 
 use crate::cost::{Evidence, Measured, Span};
 use crate::disruption::sort_by_time;
+use crate::search::Contest;
 use crate::targeted::{fault, harden, isolate};
 use crate::{
     Act, Context, Disruption, DisruptionMix, Figure, Judged, Limits, Lost, Members, Meter, Small, Stage,
     Timed, World,
 };
+use outages::OUTAGES;
 
 /// Three replicas of one slot, and clients that buy tickets. After the storm, the owner is killed. After a
 /// long storm, the node that got the first request is killed instead, whatever its role.
@@ -82,6 +85,10 @@ const PARTIAL_CUTS: u64 = 3;
 const BURST: Millis = Millis(400);
 /// How long each node is cut off in some targeted storms. A lean design elects another owner in this time.
 const ABSENCE: Millis = Millis(1800);
+
+/// The numbers of long storms with an [absence](long_absence), and with a [`Contest`].
+const ABSENCES: u64 = LosslessFailoverWorld::MEMBERS as u64 + 1;
+const CONTESTS: u64 = 2;
 
 /// Wake-up tokens. Tokens below these are node IDs: a client should now send a request to that node.
 const ALL_HAVE_TICKETS: u64 = LosslessFailoverWorld::MEMBERS as u64;
@@ -205,6 +212,33 @@ fn stale_returns(rng: &mut Rng) -> Vec<Timed<Incr>> {
     faults
 }
 
+/// Each node in turn is down or isolated while the other two sell. One of those is killed afterwards, so
+/// the absent node must have caught up. In the last storm, all links are cut and no client comes.
+fn long_absence(absent: Id) -> Vec<Timed<Incr>> {
+    let (at, lasts) = (Millis(1500), LosslessFailoverWorld::LONG_STORM);
+    let mut schedule = vec![match absent {
+        0 | 2 => fault(at, Disruption::Crash { member: absent, steps: 0, after: lasts }),
+        1 => isolate(absent, at, lasts),
+        _ => {
+            return vec![fault(
+                at,
+                Disruption::Cut { from: Members::ALL, to: Members::ALL, both: true, lasts },
+            )];
+        }
+    }];
+    let pace = lasts.since(at).0 / (LONG_CLIENTS.end - LONG_CLIENTS.start);
+    for (index, client) in LONG_CLIENTS.enumerate() {
+        let act = Act::Request((absent + 1 + index % 2) % LosslessFailoverWorld::MEMBERS, Incr(client));
+        schedule.push(Timed { at: at + Millis(index as u64 * pace), act });
+    }
+    schedule
+}
+
+/// The requests that the rivals get at the end of a [`Contest`].
+fn contest_clients() -> Vec<Incr> {
+    (1..=6).map(Incr).collect()
+}
+
 impl Judged for LosslessFailover {
     type World = LosslessFailoverWorld;
 }
@@ -215,7 +249,7 @@ impl World for LosslessFailoverWorld {
     const MEMBERS: usize = 3;
     const STORM: Millis = Millis(8000);
     const CALM: Millis = Millis(SETTLES.0 + 4 * TIMEOUT.0 + NEW_OWNER.0);
-    const LONG_RUNS: u64 = Self::MEMBERS as u64 + 1;
+    const LONG_RUNS: u64 = ABSENCES + CONTESTS + OUTAGES.len() as u64;
     const LONG_STORM: Millis = Millis(60_000);
     const FIGURES: &'static [Figure] = &[
         Figure { name: "time until a client has its ticket", unit: "ms", most: 10, reference: 5 },
@@ -228,7 +262,7 @@ impl World for LosslessFailoverWorld {
         has_majorities: true,
         complete: 3,
         paused: 12,
-        effort: 86,
+        effort: 98,
     };
     const REQUEST_TYPES: (&str, &[&str]) = ("lossless_failover", &["Incr"]);
 
@@ -289,30 +323,23 @@ impl World for LosslessFailoverWorld {
         faults.into_iter().map(|disruption| fault(Millis::ZERO, disruption)).chain(schedule).collect()
     }
 
-    /// Each node in turn is down or isolated while the other two sell. One of those is killed afterwards, so
-    /// the absent node must have caught up. In the last storm, all links are cut and no client comes.
-    fn long(number: u64, _: &mut Rng) -> Vec<Timed<Incr>> {
-        let (absent, at, lasts) = (number as Id, Millis(1500), Self::LONG_STORM);
-        let mut schedule = vec![match absent {
-            0 | 2 => fault(at, Disruption::Crash { member: absent, steps: 0, after: lasts }),
-            1 => isolate(absent, at, lasts),
-            _ => {
-                return vec![fault(
-                    at,
-                    Disruption::Cut { from: Members::ALL, to: Members::ALL, both: true, lasts },
-                )];
+    fn long(number: u64, rng: &mut Rng) -> Vec<Timed<Incr>> {
+        match number.checked_sub(ABSENCES) {
+            None => long_absence(number as Id),
+            Some(index @ ..CONTESTS) => {
+                Contest::long::<Self>(index == 1).schedule::<Self, _>(contest_clients(), rng)
             }
-        }];
-        let pace = lasts.since(at).0 / (LONG_CLIENTS.end - LONG_CLIENTS.start);
-        for (index, client) in LONG_CLIENTS.enumerate() {
-            let act = Act::Request((absent + 1 + index % 2) % Self::MEMBERS, Incr(client));
-            schedule.push(Timed { at: at + Millis(index as u64 * pace), act });
+            Some(index) => OUTAGES[(index - CONTESTS) as usize % OUTAGES.len()].schedule(rng),
         }
-        schedule
     }
 
-    /// Clients ask the nodes in turn, so any three of them reach all nodes.
+    /// Most are [contests](Contest), which are run only once. In the others, clients ask the nodes in turn,
+    /// so any three of them reach all nodes.
     fn small(rng: &mut Rng) -> Small<Incr> {
+        if rng.chance(Contest::SHARE) {
+            let schedule = Contest::random::<Self>(rng).short_schedule::<Self, _>(contest_clients(), rng);
+            return Small { schedule, faulty: Members::ALL };
+        }
         let pace = rng.between(150, 300);
         let ask = |client: Client| Timed {
             at: Millis(client * pace),

@@ -1,6 +1,7 @@
 //! Task 5: no epoch has two leaders, and a leader is elected in a new epoch soon after the network heals.
 
 mod rivals;
+mod stages;
 
 use std::collections::BTreeMap;
 
@@ -10,9 +11,11 @@ use design::{Id, Task};
 
 use crate::cost::{Evidence, Measured, Span};
 use crate::disruption::sort_by_time;
+use crate::search::Contest;
 use crate::targeted::{fault, harden, isolate};
 use crate::{
-    Context, Disruption, DisruptionMix, Figure, Judged, Limits, Lost, Members, Meter, Small, Timed, World,
+    Context, Disruption, DisruptionMix, Figure, Judged, Limits, Lost, Members, Meter, Small, Stage, Timed,
+    World,
 };
 
 /// This task has no requests.
@@ -103,12 +106,13 @@ impl World for OneLeaderWorld {
     const STORM: Millis = Millis(8000);
     const CALM: Millis = Millis(SETTLES.0 + NEW_LEADER.0);
     const TARGETED_CALM: Millis = Millis(Self::CALM.0 + THIRD_LEADER.0);
-    const LONG_RUNS: u64 = 3;
+    const LONG_RUNS: u64 = 6;
     const LONG_STORM: Millis = Millis(300_000);
     const FIGURES: &'static [Figure] = &[
         Figure { name: "time to a new leader", unit: "ms", most: 1500, reference: 619 },
         Figure { name: "messages per second, without faults", unit: "", most: 60, reference: 21 },
     ];
+    const STAGES: &'static [Stage<Self>] = stages::STAGES;
     const SEARCH: Limits = Limits {
         phase: Millis(2000),
         // A held message can also arrive in the election that follows the leader's death.
@@ -116,7 +120,7 @@ impl World for OneLeaderWorld {
         has_majorities: true,
         complete: 2,
         paused: 12,
-        effort: 92,
+        effort: 108,
     };
 
     fn schedule(rng: &mut Rng) -> Vec<Timed<Nothing>> {
@@ -160,26 +164,35 @@ impl World for OneLeaderWorld {
     }
 
     /// No election can succeed, or one member is isolated, or it is down while the others keep losing their
-    /// leader.
+    /// leader. The later storms have no leader to return to, or a long [`Contest`].
     fn long(number: u64, rng: &mut Rng) -> Vec<Timed<Nothing>> {
         let (at, lasts) = (Millis(2000), Self::LONG_STORM);
         let absent = rng.below(Self::MEMBERS as u64) as Id;
+        let cut_all = Disruption::Cut { from: Members::ALL, to: Members::ALL, both: true, lasts };
         match number {
-            0 => vec![fault(at, Disruption::Cut { from: Members::ALL, to: Members::ALL, both: true, lasts })],
+            0 => vec![fault(at, cut_all)],
             1 => vec![isolate(absent, at, lasts)],
-            _ => {
+            2 => {
                 let crash = |member| match member == absent {
                     true => Disruption::Crash { member, steps: 0, after: lasts },
                     false => Disruption::CrashRepeatedly { member, lasts },
                 };
                 (0..Self::MEMBERS).map(|member| fault(at, crash(member))).collect()
             }
+            // With a pre-vote, failed elections do not depose a leader, whose heartbeats would end them.
+            3 => vec![fault(Millis::ZERO, cut_all)],
+            _ => Contest::long::<Self>(number % 2 == 1).schedule::<Self, _>(Vec::new(), rng),
         }
     }
 
-    /// Usually without faults. Sometimes a majority restarts, and may elect the same leader again, while
-    /// nobody hears the other two candidates. Or two [`rivals`] compete for an epoch.
+    /// Most are [contests](Contest), which are run only once. The others usually have no faults. Sometimes a
+    /// majority restarts, and may elect the same leader again, while nobody hears the other two candidates.
+    /// Or two [`rivals`] compete for an epoch.
     fn small(rng: &mut Rng) -> Small<Nothing> {
+        if rng.chance(Contest::SHARE) {
+            let schedule = Contest::random::<Self>(rng).short_schedule::<Self, _>(Vec::new(), rng);
+            return Small { schedule, faulty: Members::ALL };
+        }
         let mut schedule = Vec::new();
         if rng.chance(20) {
             let (at, lasts) = (Millis(1500), Millis(1500));
