@@ -34,7 +34,9 @@ fn verdict(judgement: &Judgement) -> String {
         judgement.figures.iter().map(|(figure, spent)| format!("{}: {spent} {}\n", figure.name, figure.unit));
     let shown = judgement.shown.as_ref().map_or(String::new(), |shown| {
         let broken = shown.broken.as_ref().map_or("it panicked".to_string(), ToString::to_string);
-        let rows: Vec<String> = shown.timeline().into_iter().map(|(_, row)| row).collect();
+        let gutter = |event: usize| if shown.needed.contains(&event) { '●' } else { ' ' };
+        let rows = shown.timeline().into_iter().map(|(event, row)| format!("{} {row}", gutter(event)));
+        let rows: Vec<String> = rows.collect();
         let timeline = if judgement.safe && judgement.live { shown.story.to_text() } else { rows.join("\n") };
         format!("seed {}: {broken}\n{timeline}", shown.seed)
     });
@@ -66,7 +68,8 @@ fn passes_replays<W: World>(name: &str, launch: Launch<W::Task>) {
 }
 
 /// Asserts that `star` is the first star that the answer loses, and that the verdict contains `text`.
-/// The timeline must show every distinct step or, if `text` has a second line, that faulty step.
+/// The timeline must show every distinct step but the routine of a healthy beginning or,
+/// if `text` has a second line, that faulty step.
 /// For *lean*, the verdict must show a short stretch of a run, and its replay the same one.
 ///
 /// # Panics

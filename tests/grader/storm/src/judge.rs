@@ -9,7 +9,7 @@ use trace::Trace;
 use crate::cost::flood::is_flood;
 use crate::rounds::{Rounds, run_random};
 use crate::run::fault_log::Miss;
-use crate::run::{End, Run, run};
+use crate::run::{End, Run, run, vary};
 use crate::runner::{AnyRequest, Played, Runner, Storm, fails, is_unsafe};
 use crate::search::Space;
 use crate::{Act, FIRST_TARGETED, LONG, Progress, RedStage, Small, Timed, World, stages, summary};
@@ -75,6 +75,9 @@ pub struct Shown {
     pub story: Trace,
     /// The indexes of the events of `story` that together break the promise, or at which the code failed.
     pub violation: Vec<usize>,
+    /// The indexes of the events of `story` that the failure was shown to need: faults, requests, and
+    /// messages that were lost, delayed or copied. It may need others too.
+    pub needed: Vec<usize>,
     /// If the group missed a deadline with no alarm set and no message in transit, when it last acted.
     pub(crate) idle_since: Option<Millis>,
     /// The faults of the storm that had no effect.
@@ -89,6 +92,12 @@ pub struct Shown {
 /// this many calls and unsafe storms.
 const FURTHER_CALLS: u64 = 300_000;
 const FURTHER_UNSAFE: usize = 30;
+
+/// The storms that decide the stars and the search for a simpler failure share this many calls, so that a
+/// design with expensive storms gets its verdict in time. Further aimed storms, further shrinking and further
+/// polishing each get at most a third of the remainder, unless that is less than `MIN_SPARE_CALLS`.
+const SHARED_CALLS: u64 = 1_500_000;
+const MIN_SPARE_CALLS: u64 = 100_000;
 
 /// Runs the storms. `begin` is called with the seed before each run.
 ///
@@ -142,6 +151,7 @@ pub(crate) fn with_runner<W: World, T>(launch: Launch<W::Task>, then: impl FnOnc
             Some(Storm { seed, run_seed, schedule: untyped(&schedule) })
         },
         play: &|seed, schedule, until, trace| run::<W>(launch, seed, &typed(schedule), until, trace),
+        vary: &|seed, schedule, variation| vary::<W>(launch, seed, &typed(schedule), variation),
     };
     then(runner)
 }
@@ -180,16 +190,21 @@ fn award_stars(runner: &Runner<'_>, request: Request, begin: &mut dyn FnMut(u64)
         let is_repeatable = is_repeatable && runner.is_repeatable(storm, run, begin);
         let (seed, end) = (storm.seed, run.end.clone());
         let is_last_stage = failures.is_empty();
-        let shown = if is_last_stage {
+        let spare = MIN_SPARE_CALLS.max(SHARED_CALLS.saturating_sub(rounds.cost) / 3);
+        let mut shown = if is_last_stage {
             // Aimed storms are small, so look among them. They only explain the failure, and affect no star.
             let searches_on = request.only.is_none() && !LONG.contains(&seed) && !is_flood(&end);
-            let budget = if searches_on { FURTHER_CALLS.min(2 * rounds.effort) } else { 0 };
+            let budget = if searches_on { FURTHER_CALLS.min(2 * rounds.effort).min(spare) } else { 0 };
             let further = runner.search(&mut rounds.search, budget, FURTHER_UNSAFE, begin);
             let Rounds { random, targeted, aimed, long, .. } = &rounds;
-            runner.shortest_failure(&end, &[random, targeted, aimed, &further, long], begin)
+            runner.shortest_failure(&end, &[random, targeted, aimed, &further, long], spare, begin)
         } else {
-            runner.shortest_failure(&end, &[&failures], begin)
+            runner.shortest_failure(&end, &[&failures], spare, begin)
         };
+        // In a nondeterministic design, the failure may have vanished by chance.
+        if let Some(shown) = shown.as_mut().filter(|_| !is_repeatable) {
+            shown.needed.clear();
+        }
         let has_progress = request.only.is_none() && is_last_stage;
         return Judgement {
             safe,
@@ -284,7 +299,7 @@ impl Judgement {
 impl Shown {
     /// The rows of a failing run's summary, each with the index of its first event in `story`.
     pub fn timeline(&self) -> Vec<(usize, String)> {
-        summary::timeline(&self.story, &self.violation)
+        summary::timeline(&self.story, &[&self.violation[..], &self.needed].concat())
     }
 
     /// What the run shows about the broken promise, as lines. A verdict and a learner's test both print them.
@@ -309,6 +324,7 @@ impl Shown {
             broken: None,
             story: Trace::default(),
             violation: Vec::new(),
+            needed: Vec::new(),
             idle_since: None,
             misses: Vec::new(),
             about: Vec::new(),

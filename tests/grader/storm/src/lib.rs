@@ -18,6 +18,7 @@ mod disruption;
 mod host;
 mod judge;
 mod member_call;
+mod needed;
 mod partial_score;
 mod prints;
 mod queue;

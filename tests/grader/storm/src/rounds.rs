@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use crate::cost::flood::is_flood;
 use crate::runner::{Played, Runner, fails, is_unsafe};
 use crate::search::Search;
 use crate::{FIRST_TARGETED, LONG, Star};
@@ -33,6 +34,8 @@ pub(crate) struct Rounds {
     pub(crate) search: Search,
     /// The budget of that search, in member calls.
     pub(crate) effort: u64,
+    /// About what all these storms have cost, in member calls.
+    pub(crate) cost: u64,
 }
 
 impl Rounds {
@@ -56,9 +59,14 @@ impl Rounds {
         let mut search = Search::new(runner.space);
         let aimed = runner.search(&mut search, if goes_on { effort } else { 0 }, ENOUGH_UNSAFE, begin);
 
-        let count = if goes_on && is_safe(&aimed) { runner.long_runs } else { 0 };
+        // A long storm allows millions of messages, and a design that floods would send them all.
+        let floods = random.iter().chain(&targeted).chain(&aimed).any(|(_, run)| is_flood(&run.end));
+        let count = if goes_on && is_safe(&aimed) && !floods { runner.long_runs } else { 0 };
         let long = runner.run_all(LONG.start..LONG.start + count, enough_calls, MIN_RUNS, begin);
-        Rounds { random, targeted, aimed, long, search, effort }
+
+        let played: u64 = random.iter().chain(&targeted).chain(&long).map(|(_, run)| run.cost()).sum();
+        let cost = played + if goes_on { effort } else { 0 };
+        Rounds { random, targeted, aimed, long, search, effort, cost }
     }
 
     /// The storm that decides the verdict: the first that panicked, or else was not safe, or else not live.
@@ -76,4 +84,47 @@ pub(crate) fn run_random(runner: &Runner<'_>, seeds: Range<u64>, begin: &mut dyn
     let requested = seeds.end - seeds.start;
     let min_runs = if requested > DEFAULT_SEEDS { requested } else { MIN_RUNS };
     runner.run_all(seeds, ENOUGH_CALLS, min_runs, begin)
+}
+
+#[cfg(test)]
+mod tests {
+    use design::thirty_replicas::{ThirtyReplicas, Write};
+    use design::{Id, Io, Member, launch};
+
+    use super::*;
+    use crate::judge::with_runner;
+    use crate::tasks::thirty_replicas::ThirtyReplicasWorld;
+
+    /// Exceeds the limit on messages in a few calls, before any of them has arrived.
+    struct Flooding;
+
+    impl Member for Flooding {
+        type Task = ThirtyReplicas;
+        type Message = ();
+        type Disk = ();
+
+        fn start(_: Option<()>, io: &mut Io<Self>) -> Self {
+            (0..4000).for_each(|_| io.send(1, ()));
+            Flooding
+        }
+
+        fn request(&mut self, _: Write, _: &mut Io<Self>) {}
+
+        fn message(&mut self, _: Id, (): (), _: &mut Io<Self>) {}
+
+        fn alarm(&mut self, _: &mut Io<Self>) {}
+    }
+
+    #[test]
+    fn a_design_that_floods_faces_only_a_few_storms() {
+        let mut storms = 0;
+        let begin = &mut |seed| {
+            storms += 1;
+            assert!(storms <= 10 && !LONG.contains(&seed), "storm {storms} has the seed {seed}");
+        };
+        with_runner::<ThirtyReplicasWorld, _>(launch::<Flooding>, |runner| {
+            let rounds = Rounds::after(&runner, run_random(&runner, 0..DEFAULT_SEEDS, begin), false, begin);
+            assert!(rounds.first_failure().is_some_and(|(_, run)| is_flood(&run.end)));
+        });
+    }
 }

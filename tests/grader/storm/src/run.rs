@@ -3,6 +3,7 @@
 mod crashes;
 pub(crate) mod fault_log;
 mod network;
+pub(crate) mod variation;
 
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -11,6 +12,7 @@ use core_types::{Millis, Rng};
 use design::{Call, Effect, Id, Launch, Place, Task};
 use trace::Trace;
 
+use crate::cost::flood::is_flood;
 use crate::cost::{Evidence, Ledger, Trigger};
 use crate::disruption::Described;
 use crate::host::Host;
@@ -18,11 +20,12 @@ use crate::member_call;
 use crate::prints::Print;
 use crate::queue::Queue;
 use crate::search::{CallKind, History};
-use crate::summary::{Delay, LOADS};
+use crate::summary::{Delay, LOADS, STORM_IS_OVER};
 use crate::world::Intent;
 use crate::{AIMED, Act, Context, Disruption, FIRST_TARGETED, LONG, Line, Lost, Star, Timed, World};
 use fault_log::{FaultLog, Miss};
 use network::Packet;
+use variation::{Matcher, Variation};
 
 type RequestOf<W> = <<W as World>::Task as Task>::Request;
 type ReportOf<W> = <<W as World>::Task as Task>::Report;
@@ -40,6 +43,18 @@ pub struct Meter {
 
 /// How long a run that should stop goes on, while the group has not settled.
 const STOP_RETRY: Millis = Millis(100);
+
+/// What a flood costs in a budget of calls. Once a few runs have flooded, more of them would reveal little.
+const FLOOD_COST: u64 = 300_000;
+
+/// Where a trace shows what has disturbed its run.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Causes {
+    /// For each request and each fault that has happened, its indexes in the schedule and in the trace.
+    pub(crate) actions: Vec<(usize, usize)>,
+    /// The sorted IDs of the messages that were lost at random, and not in a cut.
+    pub(crate) random_losses: Vec<u64>,
+}
 
 /// How a run ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -71,6 +86,8 @@ pub struct Run {
     pub(crate) idle_since: Option<Millis>,
     /// The number of calls to members.
     pub calls: u64,
+    /// The number of messages sent.
+    messages: u64,
     /// The time at which the run ended.
     pub(crate) ended_at: Millis,
     /// The crashes that crash loops caused, as faults that repeat them.
@@ -83,11 +100,23 @@ pub struct Run {
     pub(crate) prints: Vec<Print>,
     /// The faults that had no effect. Empty unless the run is traced.
     pub(crate) misses: Vec<Miss>,
+    /// Empty unless the run is traced.
+    pub(crate) causes: Causes,
     /// Empty unless the storm is aimed.
     pub(crate) history: History,
 }
 
 impl Run {
+    /// What the run costs in a budget of calls. A design that fails may have sent far more messages than it
+    /// has received, and two of those take about as long as a call.
+    pub(crate) fn cost(&self) -> u64 {
+        match self.end {
+            End::Lost(_) if is_flood(&self.end) => self.calls.max(FLOOD_COST),
+            End::Lost(_) => self.calls.max(self.messages / 2),
+            End::Kept | End::Stopped | End::Panicked(_) => self.calls,
+        }
+    }
+
     /// Whether the design did the same as in an earlier run of this storm.
     pub(crate) fn repeats(&self, earlier: &Run) -> bool {
         (self.sum, self.order, self.calls, &self.end)
@@ -103,7 +132,25 @@ pub fn run<W: World>(
     until: Option<u64>,
     trace: Option<&mut Trace>,
 ) -> Run {
-    let mut play = Play::<W>::new(launch, seed, until, trace);
+    finish(Play::<W>::new(launch, seed, until, trace), schedule)
+}
+
+/// Like [`run`], but with a variation.
+pub(crate) fn vary<W: World>(
+    launch: Launch<W::Task>,
+    seed: u64,
+    schedule: &[Timed<RequestOf<W>>],
+    variation: Variation<'_>,
+) -> Run {
+    let mut play = Play::<W>::new(launch, seed, None, None);
+    play.matcher = Matcher::new(variation);
+    if let Some(end) = variation.end {
+        play.plan(end + Millis(1), Event::Interrupt);
+    }
+    finish(play, schedule)
+}
+
+fn finish<W: World>(mut play: Play<'_, W>, schedule: &[Timed<RequestOf<W>>]) -> Run {
     let end = match play.all(schedule) {
         Ok(()) => End::Kept,
         Err(end) => end,
@@ -125,6 +172,7 @@ pub fn run<W: World>(
         delays,
         prints,
         fault_log,
+        causes,
         history,
         context,
         ..
@@ -138,12 +186,14 @@ pub fn run<W: World>(
         order,
         idle_since,
         calls,
+        messages: context.meter.messages,
         ended_at,
         loop_crashes,
         ledger,
         delays,
         prints,
         misses: fault_log.misses(ended_at),
+        causes,
         history,
     }
 }
@@ -157,14 +207,15 @@ pub(crate) fn rehearse<W: World>(
     now: Millis,
 ) -> W {
     let mut play = Play::<W>::new(launch, seed, until, None);
-    play.plan(now, Event::EndOfRehearsal);
+    play.plan(now, Event::Interrupt);
     // The real run repeats any failure, and reports it.
     let _ = play.all(schedule);
     play.world
 }
 
 enum Event<R> {
-    Request(Id, R),
+    /// A request, with its index in the schedule unless the world has made it.
+    Request(Option<usize>, Id, R),
     /// See [`Act::Stop`].
     Stop,
     /// The fault with this index in the schedule begins.
@@ -175,7 +226,8 @@ enum Event<R> {
     Wake(u64),
     Calm,
     End,
-    EndOfRehearsal,
+    /// The end of a rehearsal or of a variation.
+    Interrupt,
 }
 
 struct Play<'t, W: World> {
@@ -200,6 +252,9 @@ struct Play<'t, W: World> {
     delays: BTreeMap<u64, Delay>,
     prints: Vec<Print>,
     fault_log: FaultLog,
+    causes: Causes,
+    /// Numbers the calls and messages, if this run repeats another one.
+    matcher: Option<Matcher<'t>>,
     history: History,
     /// The current call's step in the history.
     step: usize,
@@ -243,6 +298,8 @@ impl<'t, W: World> Play<'t, W> {
             delays: BTreeMap::new(),
             prints: Vec::new(),
             fault_log: FaultLog::default(),
+            causes: Causes::default(),
+            matcher: None,
             history: History::default(),
             step: 0,
             trace,
@@ -257,7 +314,7 @@ impl<'t, W: World> Play<'t, W> {
         let mut acts = Vec::with_capacity(schedule.len());
         for (index, timed) in schedule.iter().enumerate() {
             let event = match timed.act.clone() {
-                Act::Request(to, request) => Event::Request(to, request),
+                Act::Request(to, request) => Event::Request(Some(index), to, request),
                 Act::Disruption(disruption) => {
                     if self.trace.is_some() {
                         self.fault_log.schedule(index, timed.at, disruption);
@@ -287,9 +344,12 @@ impl<'t, W: World> Play<'t, W> {
         while let Some((at, event)) = self.queue.pop() {
             self.context.now = at;
             match event {
-                Event::Request(to, request) => self.ask(to, request)?,
+                Event::Request(index, to, request) => self.ask(index, to, request)?,
                 Event::Fault(index, disruption) => {
                     self.fault_log.begin(index, self.context.storm_end, &self.context.up);
+                    if self.is_recorded_at_once(disruption) {
+                        self.record_action(index);
+                    }
                     self.disrupt(disruption)?;
                 }
                 Event::Stop if self.world.is_settled() => return Err(End::Stopped),
@@ -307,7 +367,7 @@ impl<'t, W: World> Play<'t, W> {
                     self.perform()?;
                 }
                 Event::End => break,
-                Event::EndOfRehearsal => return Err(End::Stopped),
+                Event::Interrupt => return Err(End::Stopped),
             }
         }
         self.world.end(&self.context).map_err(|lost| self.failed_check(lost))
@@ -318,7 +378,9 @@ impl<'t, W: World> Play<'t, W> {
         if let Some(trace) = &mut self.trace {
             trace.note(self.context.now, None, "the time is up");
         }
-        self.idle_since = self.ledger.last_call().filter(|_| lost.star == Star::Live && self.is_idle());
+        if lost.star == Star::Live && !W::NEEDS_NO_ALARM_OR_MESSAGE {
+            self.idle_since = self.ledger.last_call().filter(|_| self.is_idle());
+        }
         End::Lost(lost)
     }
 
@@ -333,13 +395,28 @@ impl<'t, W: World> Play<'t, W> {
             | Event::Wake(_)
             | Event::Calm
             | Event::End
-            | Event::EndOfRehearsal => true,
+            | Event::Interrupt => true,
         })
     }
 
     fn plan(&mut self, at: Millis, event: Event<RequestOf<W>>) {
         self.sequence += 1;
         self.queue.push(at, self.sequence, event);
+    }
+
+    /// Whether a fault that begins now gets an event now. A crash in a call gets one only when it strikes.
+    fn is_recorded_at_once(&self, disruption: Disruption) -> bool {
+        match disruption {
+            Disruption::Crash { member, steps: 0, .. } => self.context.up[member],
+            _ => !disruption.counts_effects(),
+        }
+    }
+
+    /// Records that the next event of the trace shows the action with this index in the schedule.
+    fn record_action(&mut self, index: usize) {
+        if let Some(trace) = &self.trace {
+            self.causes.actions.push((index, trace.events.len()));
+        }
     }
 
     /// The end time of a fault that starts now. No fault outlasts the storm.
@@ -389,7 +466,7 @@ impl<'t, W: World> Play<'t, W> {
         self.broken.clear();
         self.hosts.iter_mut().for_each(|host| (host.crash, host.loop_crash) = (None, None));
         if let Some(trace) = &mut self.trace {
-            trace.fault(self.context.now, "the storm is over: no more faults");
+            trace.fault(self.context.now, STORM_IS_OVER);
         }
     }
 
@@ -426,11 +503,14 @@ impl<'t, W: World> Play<'t, W> {
         self.call(member, Call::Alarm, None)
     }
 
-    fn ask(&mut self, to: Id, request: RequestOf<W>) -> Result<(), End> {
+    fn ask(&mut self, index: Option<usize>, to: Id, request: RequestOf<W>) -> Result<(), End> {
         let paused = self.hosts[to].paused;
         if paused > self.context.now {
-            self.plan(paused, Event::Request(to, request));
+            self.plan(paused, Event::Request(index, to, request));
             return Ok(());
+        }
+        if let Some(index) = index {
+            self.record_action(index);
         }
         if let Some(trace) = &mut self.trace {
             trace.state(self.context.now, &self.names[to], format!("is told: {request:?}"));
@@ -449,7 +529,7 @@ impl<'t, W: World> Play<'t, W> {
             match intent {
                 Intent::Ask(to, request) => {
                     let at = self.context.now;
-                    self.plan(at, Event::Request(to, request));
+                    self.plan(at, Event::Request(None, to, request));
                 }
                 Intent::Wake(at, token) => self.plan(at, Event::Wake(token)),
                 Intent::Kill(member) => {
@@ -486,7 +566,10 @@ impl<'t, W: World> Play<'t, W> {
             self.ledger.called(self.context.now, member, trigger, trace.events.len());
         }
         let host = &mut self.hosts[member];
-        host.calls += 1;
+        host.calls = match &mut self.matcher {
+            Some(matcher) => matcher.call(member, self.context.now),
+            None => host.calls + 1,
+        };
         let place = Place {
             me: member,
             members: W::MEMBERS,
@@ -528,7 +611,12 @@ impl<'t, W: World> Play<'t, W> {
             self.apply(member, effect)?;
         }
         match crash {
-            Some((_, after)) => self.crash(member, after, &undone),
+            Some((_, after)) => {
+                if let Some(index) = self.fault_log.take_struck().filter(|_| self.context.up[member]) {
+                    self.record_action(index);
+                }
+                self.crash(member, after, &undone)
+            }
             None => Ok(()),
         }
     }

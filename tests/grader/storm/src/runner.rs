@@ -10,11 +10,12 @@ use trace::Trace;
 use crate::cost::{self, Explanation, Traced, congestion, flood};
 use crate::prints::{self, Print};
 use crate::run::fault_log::Miss;
+use crate::run::variation::Variation;
 use crate::run::{End, Run};
 use crate::script::source::source;
 use crate::search::{Search, Space};
-use crate::summary::{Facts, summary};
-use crate::{AIMED, DEFAULT_SEEDS, Figure, Lost, Shown, Star, Timed};
+use crate::summary::{Facts, Summary, summary};
+use crate::{AIMED, DEFAULT_SEEDS, Figure, Lost, Shown, Star, Timed, needed};
 
 /// How many runs are traced to estimate the parts of an average cost, and the calls after which fewer do.
 const SAMPLE: usize = 16;
@@ -27,6 +28,8 @@ const REPEAT_CALLS: u64 = 20_000;
 pub(crate) type AnyRequest = Rc<dyn Any>;
 /// [`run`](crate::run()) with a given world and design.
 type Play<'a> = dyn Fn(u64, &[Timed<AnyRequest>], Option<u64>, Option<&mut Trace>) -> Run + 'a;
+/// [`vary`](crate::run::vary) with a given world and design.
+type Vary<'a> = dyn Fn(u64, &[Timed<AnyRequest>], Variation<'_>) -> Run + 'a;
 /// [`stages::schedule`](crate::stages::schedule) with a given world and design.
 type Staged<'a> = dyn Fn(u64, Option<u64>, &mut dyn FnMut(u64)) -> Option<Storm> + 'a;
 pub(crate) type Played = (Storm, Run);
@@ -56,6 +59,7 @@ pub(crate) struct Runner<'a> {
     pub(crate) stages: Vec<&'static str>,
     pub(crate) staged: &'a Staged<'a>,
     pub(crate) play: &'a Play<'a>,
+    pub(crate) vary: &'a Vary<'a>,
 }
 
 /// Whether a run lost the star `wanted` or, for `None`, panicked.
@@ -113,7 +117,7 @@ impl Runner<'_> {
             if run.end == End::Kept && runs.len() as u64 >= DEFAULT_SEEDS {
                 storm.schedule = Vec::new();
             }
-            calls += run.calls;
+            calls += run.cost();
             has_failed |= run.end != End::Kept;
             runs.push((storm, run));
         }
@@ -136,7 +140,7 @@ impl Runner<'_> {
                 break;
             }
             let mut run = self.run(&storm, begin);
-            budget = budget.saturating_sub(run.calls);
+            budget = budget.saturating_sub(run.cost());
             search.observe(std::mem::take(&mut run.history));
             unsafe_runs += usize::from(is_unsafe(&run.end));
             if !matches!(run.end, End::Kept | End::Stopped) {
@@ -187,14 +191,17 @@ impl Runner<'_> {
     }
 
     /// Shows a storm as if the design printed nothing, so that a print cannot affect which storm is chosen.
-    pub(crate) fn show_without_prints(&self, storm: &Storm) -> Shown {
+    /// It does not look for the needed events either, which takes many runs.
+    pub(crate) fn draft(&self, storm: &Storm) -> Shown {
         self.summarise(storm, None, false)
     }
 
-    fn summarise(&self, storm: &Storm, until: Option<u64>, has_prints: bool) -> Shown {
+    fn summarise(&self, storm: &Storm, until: Option<u64>, is_final: bool) -> Shown {
         let (Storm { seed, run_seed, schedule }, mut trace) = (storm, Trace::default());
         let run = (self.play)(*run_seed, schedule, until, Some(&mut trace));
-        let prints = if has_prints { run.prints } else { Vec::new() };
+        let is_examined = is_final && !flood::is_flood(&run.end);
+        let needed = if is_examined { needed::find(self, storm, &run, &trace) } else { Vec::new() };
+        let prints = if is_final { run.prints } else { Vec::new() };
         let has_failed = until.is_some() || !matches!(run.end, End::Kept | End::Stopped);
         let last = trace.events.len().checked_sub(1).filter(|_| has_failed);
         let (broken, about, reports) = match run.end {
@@ -216,13 +223,24 @@ impl Runner<'_> {
         let facts = Facts {
             about: about.into_iter().map(|member| self.names[member].clone()).collect(),
             violation: earlier.chain(last).collect(),
+            needed,
             delays: run.delays,
             alarms: run.ledger.alarms().collect(),
             prints,
         };
-        let (story, violation) = summary(trace, &facts);
-        let (idle_since, about) = (run.idle_since, facts.about);
-        Shown { seed: *seed, broken, story, violation, idle_since, misses: run.misses, about, test: None }
+        let Summary { story, violation, needed } = summary(trace, &facts);
+        let Run { idle_since, misses, .. } = run;
+        Shown {
+            seed: *seed,
+            broken,
+            story,
+            violation,
+            needed,
+            idle_since,
+            misses,
+            about: facts.about,
+            test: None,
+        }
     }
 
     /// Plays a completed run again with a trace. Only a nondeterministic design can fail to complete it.

@@ -19,7 +19,7 @@ use crate::judge::{untyped, with_runner};
 use crate::runner::Storm;
 use crate::targeted::fault;
 use crate::world::RequestOf;
-use crate::{Act, Disruption, LONG, Members, Shown, Timed, World};
+use crate::{Act, Disruption, LONG, Members, Shown, Timed, World, needed};
 use missed_step::Step;
 use mistake::Mistake;
 
@@ -86,8 +86,15 @@ fn timeline(shown: &Shown, is_whole: bool) -> String {
         Some(whole) => whole.text_lines().iter().for_each(|row| _ = writeln!(text, "  │ {row}")),
         None => {
             for (event, row) in shown.timeline() {
-                let gutter = if shown.violation.contains(&event) { '▶' } else { '│' };
+                let gutter = match event {
+                    _ if shown.violation.contains(&event) => '▶',
+                    _ if shown.needed.contains(&event) => '●',
+                    _ => '│',
+                };
                 let _ = writeln!(text, "  {gutter} {row}");
+            }
+            if !shown.needed.is_empty() {
+                let _ = writeln!(text, "  {}", needed::LEGEND);
             }
         }
     }

@@ -5,24 +5,29 @@
 //! the result is the same on every machine. What becomes of a storm depends on that storm alone, because its
 //! seed must replay the run that is shown.
 
+use core_types::Millis;
+
 use crate::cost::flood::is_flood;
 use crate::disruption::sort_by_time;
+use crate::run::variation::Variation;
 use crate::run::{End, Run};
-use crate::runner::{AnyRequest, Played, Runner, Storm};
+use crate::runner::{AnyRequest, Played, Runner, Storm, is_unsafe};
 use crate::shrink::{polish, shrink};
 use crate::targeted::fault;
-use crate::{Act, Disruption, LONG, Shown, Star, Timed};
+use crate::{Act, Disruption, Shown, Star, Timed};
 
 /// The most storms that are shrunk, and the calls after which no further one is.
 const CANDIDATES: usize = 16;
 const ALL_CALLS: u64 = 500_000;
 /// How many of the shrunk storms are polished.
 const FINALISTS: usize = 3;
-/// Shrinking or polishing a storm may take as many calls as this number of its runs, within `STORM_CALLS`.
+/// Shrinking or polishing a storm may take as many calls as this number of its runs, within these limits.
 const RUNS: u64 = 200;
-const STORM_CALLS: (u64, u64) = (20_000, 500_000);
-/// The upper limit for a long storm, which has many more requests to remove.
-const LONG_STORM_CALLS: u64 = 1_500_000;
+const MIN_CALLS: u64 = 20_000;
+const MAX_SHRINKING_CALLS: u64 = 400_000;
+const MAX_POLISHING_CALLS: u64 = 150_000;
+/// A variant may fail this much later than its storm, because any change alters the delays of some messages.
+const JITTER: Millis = Millis(20);
 /// A traced and summarised run takes about this many times as long as a plain one.
 const TRACING: u64 = 4;
 /// A verdict with this many lines of evidence and timeline is short enough to end the search.
@@ -52,31 +57,37 @@ struct Trials<'a> {
     runner: &'a Runner<'a>,
     storm: &'a Storm,
     failure: Option<Failure<'a>>,
+    /// The time by which a variant must fail.
+    deadline: Option<Millis>,
     budget: u64,
     spent: u64,
 }
 
 impl<'a> Trials<'a> {
-    fn new(runner: &'a Runner<'a>, storm: &'a Storm, end: &'a End, calls: u64) -> Self {
-        let limit = if LONG.contains(&storm.seed) { LONG_STORM_CALLS } else { STORM_CALLS.1 };
-        let budget = (calls * RUNS).clamp(STORM_CALLS.0, limit);
-        Trials { runner, storm, failure: failure(end), budget, spent: 0 }
+    fn new(runner: &'a Runner<'a>, (storm, run): &'a Played, calls: u64, limit: u64) -> Self {
+        // Without one of its requests, a storm often fails in the checks that follow it, many seconds after
+        // the fault. A deadline in those checks is missed late in any case.
+        let could_be_postponed = is_unsafe(&run.end) || run.ended_at < runner.space.end;
+        let deadline = could_be_postponed.then(|| run.ended_at + JITTER);
+        let budget = (calls * RUNS).clamp(MIN_CALLS, limit);
+        Trials { runner, storm, failure: failure(&run.end), deadline, budget, spent: 0 }
     }
 
-    /// The run of this schedule, if it fails in the same way as the storm.
+    /// The run of this schedule, if it fails in the same way as the storm, and no later.
     fn failing(&mut self, schedule: &[Timed<AnyRequest>]) -> Option<Run> {
         if self.spent >= self.budget {
             return None;
         }
-        let run = (self.runner.play)(self.storm.run_seed, schedule, None, None);
-        self.spent += run.calls.max(1);
+        let variation = Variation { end: self.deadline, ..Variation::default() };
+        let run = (self.runner.vary)(self.storm.run_seed, schedule, variation);
+        self.spent += run.cost().max(1);
         (failure(&run.end) == self.failure).then_some(run)
     }
 
     /// The length of the verdict on a schedule whose run takes this many calls.
     fn lines(&mut self, schedule: &[Timed<AnyRequest>], calls: u64) -> usize {
         self.spent += calls * TRACING;
-        lines(&self.runner.show_without_prints(&Storm { schedule: schedule.to_vec(), ..*self.storm }))
+        lines(&self.runner.draft(&Storm { schedule: schedule.to_vec(), ..*self.storm }))
     }
 
     /// Shrinks the storm, whose run is `run`. Crash loops are first replaced with their single crashes, so
@@ -124,10 +135,13 @@ fn lines(shown: &Shown) -> usize {
 impl Runner<'_> {
     /// The shortest run that ends like `first`. It is derived from the storms in `kinds`, which take turns,
     /// each kind beginning with its smallest run. `None` if a nondeterministic design does not fail again.
+    ///
+    /// One storm is always shrunk and polished. Others are tried only until that has taken `spare` calls.
     pub(crate) fn shortest_failure(
         &self,
         first: &End,
         kinds: &[&[Played]],
+        spare: u64,
         begin: &mut dyn FnMut(u64),
     ) -> Option<Shown> {
         let mut queue: Vec<(usize, &Played)> = Vec::new();
@@ -144,26 +158,27 @@ impl Runner<'_> {
             return self.reproduce(storm, first, begin);
         }
         let (mut candidates, mut spent) = (Vec::new(), 0);
-        for (_, (storm, run)) in queue.into_iter().take(CANDIDATES) {
+        let budget = ALL_CALLS.min(spare);
+        for (_, played @ (storm, run)) in queue.into_iter().take(CANDIDATES) {
             begin(storm.seed);
-            let mut trials = Trials::new(self, storm, first, run.calls);
+            let mut trials = Trials::new(self, played, run.calls, MAX_SHRINKING_CALLS);
             let shrunk = trials.shrink(run);
             spent += trials.spent;
-            let is_done = shrunk.lines <= SHORT || spent > ALL_CALLS;
-            candidates.push((storm, shrunk));
+            let is_done = shrunk.lines <= SHORT || spent > budget;
+            candidates.push((played, shrunk));
             if is_done {
                 break;
             }
         }
         candidates.sort_by_key(|(_, shrunk)| shrunk.lines);
         let (mut finalists, mut spent) = (Vec::new(), 0);
-        for (storm, shrunk) in candidates.into_iter().take(FINALISTS) {
+        for (played @ (storm, _), shrunk) in candidates.into_iter().take(FINALISTS) {
             begin(storm.seed);
-            let mut trials = Trials::new(self, storm, first, shrunk.calls);
+            let mut trials = Trials::new(self, played, shrunk.calls, MAX_POLISHING_CALLS);
             let (lines, schedule) = trials.polish(shrunk);
             spent += trials.spent;
             finalists.push((lines, Storm { schedule, ..*storm }));
-            if lines <= SHORT || spent > ALL_CALLS / 2 {
+            if lines <= SHORT || spent > budget / 2 {
                 break;
             }
         }

@@ -1,9 +1,11 @@
 //! Shortens the trace of a run for a verdict, without losing the cause of the failure.
 //!
 //! The summary knows nothing about a design but the text of its messages, saves and reports. It omits rows
-//! that [repeat](repeats) earlier ones, wherever they are in the run, and [counts](omissions) them. Nothing
-//! is cut to a length, so an eventful run has a long summary.
+//! that [repeat](repeats) earlier ones, wherever they are in the run, and [counts](omissions) them. It also
+//! omits the routine of a healthy [beginning]. Nothing is cut to a length, so an eventful run has a long
+//! summary.
 
+mod beginning;
 mod omissions;
 mod repeats;
 mod rows;
@@ -21,6 +23,9 @@ pub(crate) use timeline::timeline;
 
 /// What follows the text of a message's copy in the trace of a run.
 pub(crate) const AGAIN: &str = " (again)";
+
+/// The text of the event that ends all faults.
+pub(crate) const STORM_IS_OVER: &str = "the storm is over: no more faults";
 
 /// How the note after a crash begins, which names what the member had yet to do.
 pub(crate) const BEFORE: &str = "before ";
@@ -43,6 +48,8 @@ pub(crate) struct Facts {
     pub(crate) about: Vec<String>,
     /// The indexes of the events that together break the promise.
     pub(crate) violation: Vec<usize>,
+    /// The indexes of the events that the failure [needs](crate::needed).
+    pub(crate) needed: Vec<usize>,
     /// The messages that a fault delayed or copied, by ID.
     pub(crate) delays: BTreeMap<u64, Delay>,
     /// For each alarm, the index of the first event after it.
@@ -51,14 +58,22 @@ pub(crate) struct Facts {
     pub(crate) prints: Vec<Print>,
 }
 
-/// Returns the summary, with the whole trace attached, and the indexes of the violation's events in it.
-pub(crate) fn summary(mut whole: Trace, facts: &Facts) -> (Trace, Vec<usize>) {
+/// A shortened trace, and the indexes of its marked events.
+pub(crate) struct Summary {
+    /// It has the whole trace attached.
+    pub(crate) story: Trace,
+    pub(crate) violation: Vec<usize>,
+    pub(crate) needed: Vec<usize>,
+}
+
+pub(crate) fn summary(mut whole: Trace, facts: &Facts) -> Summary {
     let rows = rows::rows(&whole, facts);
-    let mut kept = select::select(&rows, facts, whole.hosts.len());
-    let mut marks = omissions::marks(&rows, &mut kept);
+    let beginning = beginning::length(&rows, facts);
+    let mut kept = select::select(&rows, facts, whole.hosts.len(), beginning);
+    let mut marks = omissions::marks(&rows, &mut kept, beginning);
     let shown = rows.iter().zip(kept).filter(|(_, is_kept)| *is_kept);
     let shown: BTreeSet<usize> = shown.flat_map(|(row, _)| [row.origin, row.event]).collect();
-    let (mut events, mut violation) = (Vec::new(), Vec::new());
+    let (mut events, mut violation, mut needed) = (Vec::new(), Vec::new(), Vec::new());
     let mut printed = prints::for_summary(&facts.prints, &whole, &shown).into_iter().peekable();
     for (index, event) in whole.events.iter().enumerate() {
         while let Some((_, print)) = printed.next_if(|(before, _)| *before == index) {
@@ -69,6 +84,8 @@ pub(crate) fn summary(mut whole: Trace, facts: &Facts) -> (Trace, Vec<usize>) {
         }
         if facts.violation.contains(&index) {
             violation.push(events.len());
+        } else if facts.needed.contains(&index) {
+            needed.push(events.len());
         }
         if shown.contains(&index) {
             events.push(with_delay(event.clone(), facts));
@@ -77,7 +94,8 @@ pub(crate) fn summary(mut whole: Trace, facts: &Facts) -> (Trace, Vec<usize>) {
     events.extend(printed.map(|(_, print)| print));
     prints::add_to_whole(&mut whole, &facts.prints);
     let (title, hosts) = (whole.title.clone(), whole.hosts.clone());
-    (Trace { title, hosts, timeless: false, events, whole: Some(Box::new(whole)) }, violation)
+    let story = Trace { title, hosts, timeless: false, events, whole: Some(Box::new(whole)) };
+    Summary { story, violation, needed }
 }
 
 /// Says when a delayed or copied message was sent. That comes first, because a long row is truncated.

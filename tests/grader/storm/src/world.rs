@@ -90,6 +90,9 @@ pub trait World: Default + 'static {
     const SEARCH: Limits;
     /// The member that no storm may crash, if there is one.
     const NEVER_CRASHES: Option<Id> = None;
+    /// Whether a correct design may do all its work in its calls of `request` and `start`. A verdict then
+    /// does not point out that no alarm was set and no message was in transit.
+    const NEEDS_NO_ALARM_OR_MESSAGE: bool = false;
     /// The task's module in `design`, and the types in it that [`World::source`] names.
     const REQUEST_TYPES: (&'static str, &'static [&'static str]) = ("", &[]);
 

@@ -9,8 +9,8 @@ use super::{Span, Traced};
 /// The calls and messages of a traced run, in order.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Ledger {
-    pub(super) steps: Vec<Step>,
-    pub(super) messages: Vec<Message>,
+    pub(crate) steps: Vec<Step>,
+    pub(crate) messages: Vec<Message>,
     /// For each report, the index of its call and of its event in the trace.
     pub(super) reports: Vec<(usize, usize)>,
 }
@@ -26,9 +26,9 @@ pub(crate) enum Trigger {
 
 /// One call of a member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Step {
-    pub(super) at: Millis,
-    pub(super) member: Id,
+pub(crate) struct Step {
+    pub(crate) at: Millis,
+    pub(crate) member: Id,
     pub(super) trigger: Trigger,
     /// The number of trace events before the call. The last of them is its message or request.
     pub(super) events: usize,

@@ -62,6 +62,8 @@ pub(super) struct FaultLog {
     scheduled: Vec<Miss>,
     /// Those that have begun. Each can strike until its `end`.
     begun: Vec<Miss>,
+    /// The index of the single crash that strikes in the current call.
+    struck: Option<usize>,
 }
 
 impl FaultLog {
@@ -112,7 +114,16 @@ impl FaultLog {
 
     /// Records that a crash of this kind strikes in the member's current call.
     pub(super) fn struck(&mut self, now: Millis, member: Id, kind: PendingCrash) {
+        if kind != PendingCrash::Repeatedly {
+            let index = self.pending(now, member, kind).next().map(|miss| miss.index);
+            self.struck = index;
+        }
         self.begun.retain(|miss| !miss.is_pending(now, member, kind));
+    }
+
+    /// The index in the schedule of the crash that has just struck, unless that belongs to a loop.
+    pub(super) fn take_struck(&mut self) -> Option<usize> {
+        self.struck.take()
     }
 
     /// Records a crash of the member, whatever its cause.

@@ -4,6 +4,7 @@ use core_types::{Millis, Rng};
 use design::{Call, Id};
 use trace::Trace;
 
+use super::variation::Fate;
 use super::{End, Event, Play, mix};
 use crate::cost::{Message, flood};
 use crate::summary::{AGAIN, Delay};
@@ -39,11 +40,15 @@ impl<W: World> Play<'_, W> {
         }
         self.count(&bytes);
         self.order = self.order.wrapping_mul(31).wrapping_add((from * W::MEMBERS + to) as u64);
+        let now = self.context.now;
         let link = &mut self.links[from * W::MEMBERS + to];
         *link += 1;
+        let fate = match &mut self.matcher {
+            Some(matcher) => matcher.message(from, to, now),
+            None => Fate { number: *link, is_known: true, is_spared: false, is_copy_spared: false },
+        };
         // Seed by the message's number on its link, so that removing an unrelated fault changes little.
-        let mut rng = Rng::new(mix(&[self.seed, from as u64, to as u64, *link]));
-        let now = self.context.now;
+        let mut rng = Rng::new(mix(&[self.seed, from as u64, to as u64, fate.number]));
         let line = &mut self.context.lines[from];
         if let Some(trace) = &self.trace {
             let (id, queued, lacked) =
@@ -55,24 +60,33 @@ impl<W: World> Play<'_, W> {
         let leaves = line.busy;
         let on_time = leaves + Millis(rng.between(1, 5));
         let mut arrives = on_time;
-        let mut is_lost = rng.chance(loss::<W>(self.seed));
-        let (mut again, mut held) = (None, None);
-        self.fault_log.sent(now, from, to);
+        let is_unlucky = rng.chance(loss::<W>(self.seed)) && fate.is_known;
+        let (mut is_cut, mut again, mut held) = (false, None, None);
+        if self.trace.is_some() {
+            self.fault_log.sent(now, from, to);
+        }
         for (until, disruption) in &self.broken {
             if *until <= now || !disruption.affects_link(from, to) {
                 continue;
             }
             match disruption {
-                Disruption::Cut { .. } => is_lost = true,
+                Disruption::Cut { .. } => is_cut = true,
                 Disruption::Slow { by, .. } => arrives += Millis(rng.between(0, by.0)),
                 Disruption::Double { .. } => again = Some(leaves + Millis(rng.between(1, 300))),
                 Disruption::Hold { until, .. } => held = Some(arrives.max(*until)),
                 _ => {}
             }
         }
+        let mut is_lost = is_unlucky || is_cut;
         match held {
             Some(held) if is_lost => (is_lost, arrives, again) = (false, held, None),
             _ => again = held.or(again),
+        }
+        if fate.is_spared {
+            (is_lost, arrives) = (false, on_time);
+        }
+        if fate.is_copy_spared {
+            again = None;
         }
         let record = |trace: &mut Option<&mut Trace>, names: &[String], text: &str| {
             trace.as_deref_mut().map(|trace| trace.send(now, &names[from], &names[to], text))
@@ -81,6 +95,9 @@ impl<W: World> Play<'_, W> {
         if is_lost {
             if let (Some(trace), Some(id)) = (&mut self.trace, id) {
                 trace.lose(now, id, "");
+                if !is_cut {
+                    self.causes.random_losses.push(id);
+                }
             }
             return Ok(());
         }

@@ -10,14 +10,17 @@ const ROWS_PER_MARK: usize = 12;
 const MAX_KINDS: usize = 3;
 
 /// Returns the text of each mark, by the index of the first event that it stands for. A mark for a single row
-/// would save nothing, so that row is kept instead.
-pub(super) fn marks(rows: &[Row<'_>], kept: &mut [bool]) -> BTreeMap<usize, String> {
+/// would save nothing, so that row is kept instead. The rows of the `beginning` share no mark with later
+/// ones.
+pub(super) fn marks(rows: &[Row<'_>], kept: &mut [bool], beginning: usize) -> BTreeMap<usize, String> {
     let mut groups: Vec<Vec<usize>> = Vec::new();
     let mut shown = 0;
     for (index, is_kept) in kept.iter().enumerate() {
         match groups.last_mut() {
             _ if *is_kept => shown += 1,
-            Some(group) if shown < ROWS_PER_MARK => group.push(index),
+            Some(group) if shown < ROWS_PER_MARK && (group[0] < beginning) == (index < beginning) => {
+                group.push(index)
+            }
             _ => {
                 groups.push(vec![index]);
                 shown = 0;

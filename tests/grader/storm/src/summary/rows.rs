@@ -89,6 +89,7 @@ pub(super) fn rows<'a>(trace: &'a Trace, facts: &Facts) -> Vec<Row<'a>> {
                 (host, host, label.trim_start_matches(char::is_lowercase))
             }
             Kind::Down { host } | Kind::Up { host } => (host, host, ""),
+            Kind::Fault { label } => ("", "", label),
             _ => ("", "", ""),
         };
         let is_effect = !from.is_empty() && !matches!(class, Class::Request | Class::Crash | Class::Restart);

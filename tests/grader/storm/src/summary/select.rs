@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::Facts;
 use super::repeats::{Likeness, changes, series};
 use super::rows::{Class, Row};
+use super::{Facts, beginning};
 
 /// With more rows than this, a summary omits the members that are not affected.
 const SHORT: usize = 40;
@@ -18,12 +18,14 @@ const FEW_DELAYS: usize = 40;
 /// In a larger group, it does not matter with which of the other members an affected one exchanges a message.
 const SMALL_GROUP: usize = 8;
 
-/// For each row, whether it is shown. Folds no more than is needed.
-pub(super) fn select(rows: &[Row<'_>], facts: &Facts, members: usize) -> Vec<bool> {
+/// For each row, whether it is shown. Folds no more than is needed, except among the rows of the `beginning`.
+pub(super) fn select(rows: &[Row<'_>], facts: &Facts, members: usize, beginning: usize) -> Vec<bool> {
     let count = |kept: &[bool]| kept.iter().filter(|is_kept| **is_kept).count();
     let violation: Vec<usize> =
         (0..rows.len()).filter(|at| facts.violation.contains(&rows[*at].event)).collect();
-    let kept = Selector::new(rows, &violation, BTreeSet::new(), members).select(Likeness::Text);
+    let needed: Vec<usize> = (0..rows.len()).filter(|at| facts.needed.contains(&rows[*at].event)).collect();
+    let landmarks = Landmarks { violation: &violation, needed: &needed, beginning };
+    let kept = Selector::new(rows, landmarks, BTreeSet::new(), members).select(Likeness::Text);
     if count(&kept) <= SHORT {
         return kept;
     }
@@ -31,17 +33,26 @@ pub(super) fn select(rows: &[Row<'_>], facts: &Facts, members: usize) -> Vec<boo
     if members > SMALL_GROUP {
         affected.extend(violation.iter().map(|at| rows[*at].member));
     }
-    let selector = Selector::new(rows, &violation, affected, members);
+    let selector = Selector::new(rows, landmarks, affected, members);
     let mut attempts = [(Likeness::Text, MEDIUM), (Likeness::ExceptCounters, LONG)].into_iter();
     attempts
         .find_map(|(likeness, limit)| Some(selector.select(likeness)).filter(|kept| count(kept) <= limit))
         .unwrap_or_else(|| selector.select(Likeness::Kind))
 }
 
-struct Selector<'a> {
-    rows: &'a [Row<'a>],
+#[derive(Clone, Copy)]
+struct Landmarks<'a> {
     /// The rows of the violation.
     violation: &'a [usize],
+    /// The rows that the failure needs.
+    needed: &'a [usize],
+    /// The number of rows in the healthy beginning.
+    beginning: usize,
+}
+
+struct Selector<'a> {
+    rows: &'a [Row<'a>],
+    landmarks: Landmarks<'a>,
     /// The members whose rows are shown. Empty for all.
     affected: BTreeSet<&'a str>,
     series: Vec<Vec<usize>>,
@@ -50,20 +61,28 @@ struct Selector<'a> {
 }
 
 impl<'a> Selector<'a> {
-    fn new(rows: &'a [Row<'a>], violation: &'a [usize], affected: BTreeSet<&'a str>, members: usize) -> Self {
+    fn new(
+        rows: &'a [Row<'a>],
+        landmarks: Landmarks<'a>,
+        affected: BTreeSet<&'a str>,
+        members: usize,
+    ) -> Self {
         let series = series(rows, &|member| {
             members <= SMALL_GROUP || affected.is_empty() || affected.contains(member)
         });
         let is_new = changes(rows, &series, Likeness::Text);
-        Selector { rows, violation, affected, series, is_new }
+        Selector { rows, landmarks, affected, series, is_new }
     }
 
     fn select(&self, likeness: Likeness) -> Vec<bool> {
         let mut kept = changes(self.rows, &self.series, likeness);
         self.keep_last_changes(&mut kept);
+        beginning::omit_routine(self.rows, self.landmarks.beginning, &mut kept);
+        self.keep_last_news_before_crashes(&mut kept);
         for (row, is_kept) in self.rows.iter().zip(&mut kept) {
             *is_kept &= self.is_relevant(row);
         }
+        self.landmarks.needed.iter().for_each(|row| kept[*row] = true);
         self.keep_replies(&mut kept);
         self.keep_violation(&mut kept);
         self.keep_faults(&mut kept);
@@ -78,12 +97,15 @@ impl<'a> Selector<'a> {
             || matches!(row.class, Class::Request | Class::Delayed(_))
     }
 
-    /// Keeps the last change of each series before each event of the violation, and the last new message
-    /// that a member received before it crashed, which it may have forgotten to save.
-    fn keep_last_changes(&self, kept: &mut [bool]) {
+    /// Keeps the last new message that a member received before it crashed, which it may have forgotten to
+    /// save.
+    fn keep_last_news_before_crashes(&self, kept: &mut [bool]) {
         let mut received = BTreeMap::new();
         for (index, row) in self.rows.iter().enumerate() {
-            if row.is_arrival() && self.is_new[index] {
+            // In the beginning, the latest repetition of that message stands for it.
+            let repeats_news = index < self.landmarks.beginning
+                && received.get(row.member).is_some_and(|news: &usize| self.rows[*news].text == row.text);
+            if row.is_arrival() && (self.is_new[index] || repeats_news) {
                 received.insert(row.member, index);
             } else if row.class == Class::Crash
                 && let Some(last) = received.remove(row.member)
@@ -91,8 +113,12 @@ impl<'a> Selector<'a> {
                 kept[last] = true;
             }
         }
+    }
+
+    /// Keeps the last change of each series before each event of the violation.
+    fn keep_last_changes(&self, kept: &mut [bool]) {
         for series in &self.series {
-            for end in self.violation {
+            for end in self.landmarks.violation {
                 if let Some(last) = series.iter().rfind(|at| *at < end && self.is_new[**at]) {
                     kept[*last] = true;
                 }
@@ -115,7 +141,7 @@ impl<'a> Selector<'a> {
 
     /// Keeps the events of the violation, and the last messages that their members had received by then.
     fn keep_violation(&self, kept: &mut [bool]) {
-        for end in self.violation {
+        for end in self.landmarks.violation {
             kept[*end] = true;
             for last in self.series.iter().filter_map(|series| series.iter().rfind(|at| *at < end)) {
                 let row = &self.rows[*last];

@@ -20,7 +20,7 @@ fn run(members: usize, beats: u64, text: impl Fn(u64) -> String) -> Trace {
 
 fn summarised(run: &Trace, mut facts: Facts) -> String {
     facts.violation.push(run.events.len() - 1);
-    let (summary, violation) = summary(run.clone(), &facts);
+    let Summary { story: summary, violation, .. } = summary(run.clone(), &facts);
     let marked = violation.iter().map(|index| &summary.events[*index]);
     assert!(marked.eq(facts.violation.iter().map(|index| &run.events[*index])));
     summary.lines().join("\n")

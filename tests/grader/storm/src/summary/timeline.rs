@@ -41,7 +41,7 @@ struct Row<'a> {
     sent_at: Millis,
     /// The members at which the step happens.
     members: Vec<&'a str>,
-    /// Whether no step may move past this row or into it, because it is a fault or part of the violation.
+    /// Whether no step may move past this row or into it, because it is a fault or has a mark.
     is_fixed: bool,
 }
 
@@ -101,9 +101,9 @@ fn names(members: &[&str]) -> String {
     format!("{word}{{{}}}", rest.join(", "))
 }
 
-/// The rows of a summary, each with the index of its first event.
-pub(crate) fn timeline(summary: &Trace, violation: &[usize]) -> Vec<(usize, String)> {
-    let mut rows = rows(summary, violation);
+/// The rows of a summary, each with the index of its first event. A `marked` event has a row of its own.
+pub(crate) fn timeline(summary: &Trace, marked: &[usize]) -> Vec<(usize, String)> {
+    let mut rows = rows(summary, marked);
     if rows.len() > SHORT {
         for row in std::mem::take(&mut rows) {
             let is_near = |earlier: &&Row<'_>| !earlier.is_fixed && row.at.since(earlier.at) <= JITTER;
@@ -143,7 +143,7 @@ fn abridge_saves(rows: &mut [Row<'_>]) {
     }
 }
 
-fn rows<'a>(summary: &'a Trace, violation: &[usize]) -> Vec<Row<'a>> {
+fn rows<'a>(summary: &'a Trace, marked: &[usize]) -> Vec<Row<'a>> {
     let (mut rows, mut sent): (Vec<Row<'a>>, _) = (Vec::new(), BTreeMap::new());
     for (index, event) in summary.events.iter().enumerate() {
         let mut row = Row {
@@ -153,7 +153,7 @@ fn rows<'a>(summary: &'a Trace, violation: &[usize]) -> Vec<Row<'a>> {
             senders: Vec::new(),
             sent_at: event.at,
             members: Vec::new(),
-            is_fixed: violation.contains(&index),
+            is_fixed: marked.contains(&index),
         };
         match &event.kind {
             // A message has its row where it arrives or is lost.

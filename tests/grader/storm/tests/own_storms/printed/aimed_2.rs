@@ -5,9 +5,9 @@ fn storm_2000011() {
     use design::catch_up::{Request, Write};
     score::storm::test::<Process>(|storm| {
         storm.seed(2003121);
-        storm.wait(130); // until 130ms
+        storm.wait(1036); // until 1036ms
         storm.request("node 2", Request::Lead);
-        storm.wait(3); // until 133ms
+        storm.wait(3); // until 1039ms
         storm.request("node 0", Request::Write(Write::new('e', 3)));
     });
 }

@@ -13,9 +13,11 @@ fn storm_125() {
         storm.crash_after_effects("node 0", 2).lasting(27);
         storm.wait(304); // until 639ms
         storm.cut_one_way("node 0", "node 1").lasting(299);
-        storm.wait(155); // until 794ms
-        storm.request("node 0", Request::Incr(80, 1));
-        storm.wait(6); // until 800ms
+        storm.wait(141); // until 780ms
+        storm.request("node 0", Request::Incr(79, 0));
+        storm.wait(20); // until 800ms
         storm.request("node 0", Request::Move(1));
+        storm.wait(38); // until 838ms
+        storm.request("node 0", Request::Incr(84, 0));
     });
 }
