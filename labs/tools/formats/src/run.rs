@@ -15,6 +15,10 @@ pub const OVER_BUDGET: &str = "Where the cost goes:";
 /// exercise asks for.
 pub const GOAL_REACHED: &str = "Your schedule passes: it causes this failure.";
 
+/// The line that explains the mark of the events in [`FailedRun::needed`]. A learner's storm test prints the
+/// same.
+pub const NEEDED_LEGEND: &str = "● marks an event without which this failure does not happen.";
+
 /// The contents of the `SCORE_RUNS` file. A replay with `--seed` is also written if it passes, and then has
 /// neither `rule` nor `happened`.
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -45,6 +49,9 @@ pub struct FailedRun {
     /// For a design: the events of `trace` that together break the promise, as indexes.
     #[serde(default)]
     pub violation: Vec<usize>,
+    /// For a design: the events of `trace` that the failure was shown to need, as indexes.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub needed: Vec<usize>,
     /// For a design: the source of a test with the same storm.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub test: Option<String>,

@@ -15,14 +15,14 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use colored::Colorize;
 use formats::files;
-use formats::run::{FailedRun, GOAL_REACHED, OVER_BUDGET};
+use formats::run::{FailedRun, GOAL_REACHED, NEEDED_LEGEND, OVER_BUDGET};
 use lessons::exercise_id::ExerciseId;
 use lessons::exercises::Exercise;
 use node_control::english_server;
 use repository::{LabName, Repo, temporary_file};
 use serde::Deserialize;
 use terminal::say;
-use trace::Trace;
+use trace::{Kind, Trace};
 
 use crate::next;
 use crate::score::score_unscored;
@@ -94,7 +94,7 @@ pub(crate) fn show(repo: &Repo, name: Option<LabName>, all: bool, open: bool) ->
     } else {
         let is_design = exercise.world.is_some();
         let failure = failure(&run, if is_design { "Promise" } else { "Rule" }, width);
-        let timeline = Vec::from_iter(run.yours.iter().map(|line| format!("  {line}")));
+        let timeline = timeline(&run, all)?;
         // A design's timeline is long, and the promise says what to look for in it.
         let parts = if is_design { [failure, timeline] } else { [timeline, failure] };
         println!("{}", parts.map(|part| part.join("\n")).join("\n\n"));
@@ -131,6 +131,31 @@ fn failure(run: &FailedRun, name: &str, width: usize) -> Vec<String> {
     let seen = format!("{} {}", repository::here().convert(&run.happened), run.details.join("\n"));
     let lines = rule.iter().chain([&seen]).flat_map(|text| text.trim_end().lines());
     lines.flat_map(|line| split_to_width(line, width - 2)).map(|piece| format!("  {piece}")).collect()
+}
+
+/// Lays out the transcript. A design's summary has the marks of its verdict, but its whole run has none.
+fn timeline(run: &FailedRun, is_whole: bool) -> Result<Vec<String>> {
+    let mut gutters = vec![' '; run.yours.len()];
+    let has_marks = !is_whole && !run.violation.is_empty();
+    if has_marks {
+        // A message has its line where it arrives or is lost.
+        let events = Trace::deserialize(&run.trace).context("cannot read the run")?.events;
+        let with_line = (0..events.len()).filter(|index| !matches!(events[*index].kind, Kind::Send { .. }));
+        for (gutter, index) in gutters.iter_mut().zip(with_line) {
+            if run.violation.contains(&index) {
+                *gutter = '▶';
+            } else if run.needed.contains(&index) {
+                *gutter = '●';
+            }
+        }
+    }
+
+    let rows = gutters.iter().zip(&run.yours);
+    let mut lines: Vec<String> = rows.map(|(gutter, line)| format!("{gutter} {line}")).collect();
+    if has_marks && !run.needed.is_empty() {
+        lines.push(NEEDED_LEGEND.into());
+    }
+    Ok(lines)
 }
 
 /// Offers a design's storm as a test. Its lines are neither indented nor wrapped, so that they can be pasted.
@@ -296,6 +321,26 @@ mod tests {
             FailedRun { whole: serde_json::from_str(&whole.to_json()).ok(), ..FailedRun::default() };
         restore_omitted(&mut run).unwrap();
         assert_eq!(run.yours, ["   1ms  a → b   Ping"]);
+    }
+
+    #[test]
+    fn a_summary_has_the_marks_of_its_verdict() {
+        let (mut trace, at) = (Trace::default(), core_types::Millis(1));
+        trace.message(at, "a", "b", "Ping");
+        let pong = trace.send(at, "b", "a", "Pong");
+        trace.lose(at, pong, "");
+        trace.state(at, "a", "reports Down");
+        let run = FailedRun {
+            yours: trace.text_lines(),
+            trace: serde_json::from_str(&trace.to_json()).unwrap(),
+            needed: vec![3],
+            violation: vec![4],
+            ..FailedRun::default()
+        };
+        let lines = timeline(&run, false).unwrap();
+        let gutters: String = lines.iter().filter_map(|line| line.chars().next()).collect();
+        assert_eq!((gutters.as_str(), lines[3].as_str()), (" ●▶●", NEEDED_LEGEND));
+        assert!(timeline(&run, true).unwrap().iter().all(|line| line.starts_with("  ")));
     }
 
     #[test]

@@ -25,6 +25,8 @@ pub(crate) enum Gutter {
     Reference,
     /// The last line of a run that is shown without the reference, or an event of a design's violation.
     Here,
+    /// An event without which a design's failure does not happen.
+    Needed,
     /// An earlier line that the failure depends on: the scenario's heading, or the last change of state.
     Situation,
     /// A remark, such as the number of omitted lines.

@@ -59,7 +59,14 @@ pub(crate) fn judge(plan: &Plan<'_>, mut starting: impl FnMut(Seed)) -> Outcome 
     }
     let (trace, outcome) = judge_seed(plan, seed, &mut starting);
     outcome.unwrap_or_else(|| {
-        runs::keep(plan.subject.id, &Verdict { seed: Some(seed), ..Verdict::default() }, &trace, None, &[]);
+        runs::keep(
+            plan.subject.id,
+            &Verdict { seed: Some(seed), ..Verdict::default() },
+            &trace,
+            None,
+            &[],
+            &[],
+        );
         Outcome::Passed { timeline: compare::whole_timeline(&trace, Window::FULL) }
     })
 }
@@ -217,7 +224,7 @@ fn compare_runs(
     if !yours.title.is_empty() && !verdict.timeline.is_empty() {
         verdict.timeline.insert(0, (Gutter::Situation, format!("# {}", yours.title)));
     }
-    runs::keep(plan.subject.id, &verdict, yours, expected.filter(|_| agree), &[]);
+    runs::keep(plan.subject.id, &verdict, yours, expected.filter(|_| agree), &[], &[]);
     Some(Outcome::Failed(Box::new(verdict)))
 }
 

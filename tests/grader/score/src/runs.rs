@@ -16,6 +16,7 @@ pub(crate) fn keep(
     yours: &Trace,
     reference: Option<&Trace>,
     violation: &[usize],
+    needed: &[usize],
 ) {
     let Some(path) = env::var_os(settings::RUNS) else { return };
     let divergence =
@@ -33,6 +34,7 @@ pub(crate) fn keep(
         trace: recorded(yours),
         whole: yours.whole.as_deref().map(recorded),
         violation: violation.to_vec(),
+        needed: needed.to_vec(),
         test: verdict.test.clone(),
     };
     // Ignore errors: `cargo workbook show` handles a missing file.

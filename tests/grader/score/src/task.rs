@@ -64,7 +64,7 @@ pub(crate) fn judge(
             Some(broken) if safe && live => cost_verdict(&shown, broken),
             _ => verdict(&shown),
         };
-        runs::keep(id, &verdict, &shown.story, None, &shown.violation);
+        runs::keep(id, &verdict, &shown.story, None, &shown.violation, &shown.needed);
         Verdict { is_nondeterministic: !is_repeatable, stage: stage.map(failed_stage), ..verdict }
     });
     match progress {
@@ -108,10 +108,11 @@ fn cost_verdict(shown: &Shown, broken: &Broken) -> Verdict {
     }
 }
 
-/// Every row of the summary, with an arrow at each event of the violation.
+/// Every row of the summary, with an arrow at each event of the violation, and a dot at each that it needs.
 fn timeline(shown: &Shown) -> Timeline {
     let gutter = |index: usize| match &shown.story.events[index].kind {
         _ if shown.violation.contains(&index) => Gutter::Here,
+        _ if shown.needed.contains(&index) => Gutter::Needed,
         Kind::Note { host: None, label } if label.starts_with('…') => Gutter::Remark,
         _ => Gutter::Plain,
     };

@@ -4,6 +4,7 @@ use std::fmt::Write;
 
 use colored::Colorize;
 use formats::catalog::{Exercise, Promise, design_stage_section, stage_section};
+use formats::run::NEEDED_LEGEND;
 
 use super::{Layout, Screen, field, indented};
 use crate::captured_output::{CapturedOutput, Case};
@@ -109,7 +110,7 @@ impl Screen<'_> {
         if is_full_design {
             self.timeline(out, &without_middle(&verdict.timeline, context, &exercise.id));
         } else if is_summary && verdict.timeline.len() > context {
-            self.timeline(out, &violation_only(&verdict.timeline, &exercise.id));
+            self.timeline(out, &marked_only(&verdict.timeline, context, &exercise.id));
         } else {
             self.timeline(out, &shortened(&verdict.timeline, context));
         }
@@ -234,6 +235,7 @@ impl Screen<'_> {
                 Gutter::Remark => ("           │ ".dimmed(), line.dimmed()),
                 Gutter::Yours => ("    yours  ▶ ".red().bold(), around(line, common).red()),
                 Gutter::Here => ("           ▶ ".red().bold(), cut(line).red()),
+                Gutter::Needed => ("           ● ".yellow().bold(), cut(line).yellow()),
                 Gutter::Reference => ("reference  ▷ ".green().bold(), around(line, common).green()),
             };
             for (index, part) in
@@ -246,10 +248,17 @@ impl Screen<'_> {
                 let _ = writeln!(out, "  {label}{part}");
             }
         }
+        if lines.iter().any(|(gutter, _)| *gutter == Gutter::Needed) {
+            let _ = writeln!(out, "             {}", NEEDED_LEGEND.dimmed());
+        }
     }
 }
 
-/// About `limit` lines of a design's timeline: its beginning, its end, and the arrows between them.
+fn is_marked((gutter, _): &(Gutter, String)) -> bool {
+    matches!(gutter, Gutter::Here | Gutter::Needed)
+}
+
+/// About `limit` lines of a design's timeline: its beginning, its end, and the marked lines between them.
 fn without_middle(timeline: &Timeline, limit: usize, id: &str) -> Timeline {
     if timeline.len() <= limit {
         return timeline.clone();
@@ -257,7 +266,7 @@ fn without_middle(timeline: &Timeline, limit: usize, id: &str) -> Timeline {
     let (head, rest) = timeline.split_at(limit / 3);
     let (middle, tail) = rest.split_at(timeline.len() - limit);
     let mut lines = head.to_vec();
-    for part in middle.chunk_by(|(a, _), (b, _)| *a != Gutter::Here && *b != Gutter::Here) {
+    for part in middle.chunk_by(|a, b| !is_marked(a) && !is_marked(b)) {
         lines.push(match part {
             [line] => line.clone(),
             _ => (Gutter::Remark, format!("… {} more lines: cargo workbook show {id}", part.len())),
@@ -268,10 +277,15 @@ fn without_middle(timeline: &Timeline, limit: usize, id: &str) -> Timeline {
 }
 
 /// A design's timeline for a screen that is too short for it. The cause may be in any line, so showing only
-/// the last ones would mislead.
-fn violation_only(timeline: &Timeline, id: &str) -> Timeline {
-    let mut lines: Timeline =
-        timeline.iter().filter(|(gutter, _)| *gutter == Gutter::Here).cloned().collect();
+/// the last ones would mislead. If even the marked lines exceed `limit`, the earliest needed ones are
+/// dropped.
+fn marked_only(timeline: &Timeline, limit: usize, id: &str) -> Timeline {
+    let mut lines: Timeline = timeline.iter().filter(|line| is_marked(line)).cloned().collect();
+    while lines.len() > limit
+        && let Some(earliest) = lines.iter().position(|(gutter, _)| *gutter == Gutter::Needed)
+    {
+        lines.remove(earliest);
+    }
     let remark = format!("… all {} lines: cargo workbook show {id} --open", timeline.len());
     lines.insert(0, (Gutter::Remark, remark));
     lines
@@ -377,6 +391,19 @@ mod tests {
         assert!(around(&reference, common).ends_with("xb"));
         assert!(around(&yours, None).ends_with(" …"));
         assert_eq!(around("short", Some(2)), "short");
+    }
+
+    #[test]
+    fn a_short_screen_keeps_the_marked_lines_of_a_design() {
+        use Gutter::{Here, Needed, Plain, Remark};
+        let gutters = [Plain, Plain, Needed, Plain, Plain, Here, Needed, Plain, Plain, Plain, Here];
+        let timeline: Timeline = gutters.into_iter().zip("ab1cdX2efgY".chars().map(String::from)).collect();
+        let shown = |lines: Timeline| -> String {
+            lines.into_iter().map(|(gutter, line)| if gutter == Remark { "…".into() } else { line }).collect()
+        };
+        assert_eq!(shown(without_middle(&timeline, 3, "9.11")), "ab1…X2…gY");
+        let short = [4, 3, 1].map(|limit| shown(marked_only(&timeline, limit, "9.11")));
+        assert_eq!(short, ["…1X2Y", "…X2Y", "…XY"]);
     }
 
     #[test]
