@@ -38,7 +38,7 @@ enum Mishap {
     LostElsewhere,
 }
 
-/// A message's ID, and the index of the event at which it arrives or is lost.
+/// A message's ID, and the index of the event at which it arrives or is lost, or else at which it is sent.
 type Message = (u64, usize);
 
 /// The repetitions of one failing run.
@@ -109,11 +109,15 @@ impl Experiments<'_> {
         needed
     }
 
-    /// The messages to which this has happened, in the order in which they arrived or were lost.
+    /// The messages to which this has happened, in the order of their events.
     fn messages(&self, trace: &Trace, wanted: Mishap) -> Vec<Message> {
-        let mut messages = Vec::new();
+        let mut messages: Vec<Message> = Vec::new();
         for (index, event) in trace.events.iter().enumerate() {
             let (id, mishap) = match &event.kind {
+                // A delayed message may still be in transit at the end. If not, its arrival replaces this.
+                Kind::Send { id, .. } if self.run.delays.get(id) == Some(&Delay::Late) => {
+                    (*id, Mishap::Delayed)
+                }
                 // A message that is lost with a reason has reached a member that is down.
                 Kind::Drop { id, why } if why.is_empty() => (*id, self.loss(trace, *id)),
                 Kind::Receive { id } | Kind::Drop { id, .. } => match self.run.delays.get(id) {
@@ -124,6 +128,10 @@ impl Experiments<'_> {
                 _ => continue,
             };
             if mishap == wanted {
+                let is_arrival = mishap == Mishap::Delayed && id != index as u64;
+                if is_arrival && let Some(sent) = messages.iter().rposition(|(other, _)| *other == id) {
+                    messages.remove(sent);
+                }
                 messages.push((id, index));
             }
         }

@@ -27,6 +27,9 @@ pub(crate) const AGAIN: &str = " (again)";
 /// The text of the event that ends all faults.
 pub(crate) const STORM_IS_OVER: &str = "the storm is over: no more faults";
 
+/// How the note begins that stands for a needed message which is delayed beyond the end of the run.
+pub(crate) const IN_TRANSIT: &str = "(delayed, still in transit at the end)";
+
 /// How the note after a crash begins, which names what the member had yet to do.
 pub(crate) const BEFORE: &str = "before ";
 /// How the note after a restart begins, which names what is on the member's disk.
@@ -87,7 +90,13 @@ pub(crate) fn summary(mut whole: Trace, facts: &Facts) -> Summary {
         } else if facts.needed.contains(&index) {
             needed.push(events.len());
         }
-        if shown.contains(&index) {
+        if let Kind::Send { from, to, label, .. } = &event.kind
+            && facts.needed.contains(&index)
+        {
+            // A message has its row where it arrives, and this one never does.
+            let label = format!("{IN_TRANSIT} to {to}: {label}");
+            events.push(Event { at: event.at, kind: Kind::Note { host: Some(from.clone()), label } });
+        } else if shown.contains(&index) {
             events.push(with_delay(event.clone(), facts));
         }
     }

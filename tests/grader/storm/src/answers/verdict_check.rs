@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use trace::{Event, Kind, Trace};
 
 use crate::Shown;
-use crate::summary::{AGAIN, STORM_IS_OVER};
+use crate::summary::{AGAIN, IN_TRANSIT, STORM_IS_OVER};
 
 /// Asserts that the timeline shows each fault, the last save before each crash, and the violation.
 ///
@@ -55,8 +55,11 @@ fn is_disturbance(event: &Event) -> bool {
     }
 }
 
-/// Whether this is the arrival of a message that the summary calls delayed or a copy.
+/// Whether this is the row of a message that the summary calls delayed or a copy.
 fn is_delayed(story: &Trace, event: &Event) -> bool {
+    if let Kind::Note { label, .. } = &event.kind {
+        return label.starts_with(IN_TRANSIT);
+    }
     story.events.iter().any(|sent| match &sent.kind {
         Kind::Send { id, label, .. } => event.kind == Kind::Receive { id: *id } && label.contains("sent at"),
         _ => false,

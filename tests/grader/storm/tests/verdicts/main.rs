@@ -2,6 +2,8 @@
 #![allow(missing_docs, unreachable_pub, reason = "designs are written as a learner writes them")]
 
 mod rare_pings;
+#[path = "../../../../../solutions/lab-3-trees/exercises/3.9.rs"]
+mod starter_3;
 #[path = "../../../../../solutions/lab-9-election/exercises/9.11.rs"]
 mod starter_9;
 #[expect(dead_code, reason = "only some of its mistakes are tested here")]
@@ -11,6 +13,7 @@ mod votes;
 use std::panic::catch_unwind;
 
 use design::lossless_failover::Incr;
+use design::thirty_replicas::Write;
 use design::{Member, launch};
 use storm::tasks::lossless_failover::LosslessFailoverWorld;
 use storm::{Judged, Request, ScriptFor};
@@ -105,6 +108,20 @@ fn a_fault_or_a_request_that_the_failure_does_not_need_is_not_marked() {
     assert_eq!(marked(&verdict, "is told"), ["321ms node 2 is told: a ticket for client 2"], "{verdict:#?}");
     assert_eq!(marked(&verdict, "held back").len(), 1, "{verdict:#?}");
     assert!(marked(&verdict, "arrive twice").is_empty(), "{verdict:#?}");
+}
+
+#[test]
+fn a_needed_message_is_shown_although_it_never_arrives() {
+    let verdict = verdict::<starter_3::Process>(|storm| {
+        storm.seed(13);
+        storm.delay("master", "node 1", 296).lasting(125);
+        storm.wait(92);
+        storm.request("master", Write::new(1));
+        storm.wait(79);
+        storm.request("master", Write::new(2));
+    });
+    let overtaken = "92ms master # (delayed, still in transit at the end) to node 1: Append { write: w1 }";
+    assert_eq!(marked(&verdict, "Append"), [overtaken], "{verdict:#?}");
 }
 
 /// Without the stage's second client, the checks after the storm would find the same mistake.
