@@ -32,7 +32,12 @@ fn correct_designs_pass_every_stage() {
 #[test]
 fn each_faulty_design_fails_the_expected_criterion() {
     let twice = "for the second time";
-    loses::<ThirtyReplicasWorld>("the starter", launch::<starter::Process>, Safe, twice);
+    loses::<ThirtyReplicasWorld>(
+        "the starter",
+        launch::<starter::Process>,
+        Safe,
+        "comes before that and is missing",
+    );
     loses::<ThirtyReplicasWorld>("what is known is added again", launch::<Wrong<TWICE>>, Safe, twice);
     let gap = "comes before that and is missing";
     loses::<ThirtyReplicasWorld>("what is missing is passed over", launch::<Wrong<GAPS>>, Safe, gap);

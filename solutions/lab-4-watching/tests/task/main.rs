@@ -98,7 +98,7 @@ fn targeted_faults_find_bugs_that_random_faults_miss() {
         "only a heartbeat clears the votes",
         launch::<Polls<KEEPS_VOTES_WHILE_SILENT>>,
         Safe,
-        "its pause ended\nVote { poll: 95670, down: true }",
+        "its pause ended\nVote { poll: 93996, down: true }",
     );
     loses_when_targeted::<FailureDetectionWorld>(
         "the timeout grows with each false alarm",

@@ -8,13 +8,15 @@ use tempfile::TempDir;
 use super::{untouched_copy, workbook};
 
 fn score(copy: &TempDir, design: Design) {
-    let report = Report::new(9, Vec::new(), Some(Design { id: "9.11".into(), state: State::Failed, ..design }));
+    let report =
+        Report::new(9, Vec::new(), Some(Design { id: "9.11".into(), state: State::Failed, ..design }));
     fs::write(copy.path().join("lab-9.json"), report.to_json().to_string()).unwrap();
     workbook(copy, &["score", "9.11"]);
 }
 
 fn visible_stages(copy: &TempDir) -> Vec<usize> {
-    let is_shown = |stage: &usize| workbook(copy, &["solution", "9.11", "--stage", &stage.to_string()]).0 == Some(0);
+    let is_shown =
+        |stage: &usize| workbook(copy, &["solution", "9.11", "--stage", &stage.to_string()]).0 == Some(0);
     (1..=5).filter(is_shown).collect()
 }
 
@@ -43,9 +45,11 @@ fn giving_up_shows_the_difference_from_the_previous_stage() {
 #[test]
 fn a_stage_that_does_not_exist_is_refused() {
     let copy = untouched_copy();
-    for (id, stage, expected) in
-        [("9.11", "0", "the stages 1 to 5"), ("9.11", "6", "the stages 1 to 5"), ("9.3", "1", "not a design task")]
-    {
+    for (id, stage, expected) in [
+        ("9.11", "0", "the stages 1 to 5"),
+        ("9.11", "6", "the stages 1 to 5"),
+        ("9.3", "1", "not a design task"),
+    ] {
         let (code, error) = workbook(&copy, &["solution", id, "--stage", stage, "--give-up"]);
         assert!(code != Some(0) && error.contains(expected), "{error}");
     }

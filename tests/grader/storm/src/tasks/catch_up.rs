@@ -114,7 +114,7 @@ impl World for CatchUpWorld {
     const STORM: Millis = Millis(8000);
     const CALM: Millis = Millis(SETTLES.0 + QUIET_WRITES as u64 * INTERVAL.0);
     const LONG_RUNS: u64 = long::STORMS.len() as u64;
-    const LONG_STORM: Millis = Millis(150_000);
+    const LONG_STORM: Millis = Millis(300_000);
     const FIGURES: &'static [Figure] = &[
         Figure { name: "bytes sent per 100 that a replica lacked", unit: "", most: 250, reference: 174 },
         Figure {

@@ -76,6 +76,7 @@ impl World for MinimalMovementWorld {
             reference: 5,
         },
     ];
+    const NEEDS_NO_ALARM_OR_MESSAGE: bool = true;
     const STAGES: &'static [Stage<Self>] = stages::STAGES;
     const SEARCH: Limits = Limits {
         phase: Millis(500),
