@@ -24,10 +24,11 @@ pub struct Topic {
 }
 
 impl Topic {
-    /// The function and the rule, with which each hint begins.
+    /// The function or the stage, and the rule, with which each hint begins.
     pub fn name(&self) -> String {
         let function = self.function.iter().map(|function| format!("`{function}`"));
-        function.chain(self.rule.clone()).collect::<Vec<_>>().join(", ")
+        let stage = self.stage.map(|stage| format!("stage {stage}"));
+        function.chain(stage).chain(self.rule.clone()).collect::<Vec<_>>().join(", ")
     }
 
     /// Whether an unknown mistake with this fingerprint is about this topic.

@@ -147,7 +147,7 @@ mod tests {
             let design = Design { stage: Some(stage), rule: Some(rule.into()), ..Design::default() };
             select(&topics, &design).unwrap().name()
         };
-        assert_eq!(selected(1, "Never two leaders in one epoch."), "a split");
+        assert_eq!(selected(1, "Never two leaders in one epoch."), "stage 1, a split");
         assert_eq!(selected(2, "Never two leaders in one epoch."), "epochs");
         assert_eq!(selected(1, Design::BOUNDED_MESSAGES), "the limit on messages");
     }

@@ -43,7 +43,7 @@ fn each_faulty_design_fails_the_expected_criterion() {
         "a late message counts",
         launch::<Votes<LAST_COUNTS>>,
         Safe,
-        "No ticket is sold twice.\n576ms  node 2 → node 1   Own { epoch: 1, tickets: 1 }",
+        "No ticket is sold twice.\nms) Own { epoch: 1, tickets: 0 }",
     );
     loses::<LosslessFailoverWorld>("a thousand further", launch::<Votes<LEAP>>, Safe, "No ticket is greater");
     loses::<LosslessFailoverWorld>(

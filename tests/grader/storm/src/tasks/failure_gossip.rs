@@ -226,7 +226,11 @@ impl World for FailureGossipWorld {
         match self.unaware(context) {
             Some(gap) if gap.has_restarted => Err(gap.unrepeated_report(context)),
             Some(gap) => Err(gap.violation(ARRIVAL_RULE, context)),
-            None => self.late.clone().map_or(Ok(()), Err),
+            None => {
+                let Some(mut late) = self.late.clone() else { return Ok(()) };
+                late.broken.detail += "\nthe news did reach all nodes, but only after the deadline";
+                Err(late)
+            }
         }
     }
 
