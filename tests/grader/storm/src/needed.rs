@@ -176,7 +176,7 @@ impl Experiments<'_> {
 
     /// Repeats the run without this action and these mishaps, if the budget allows that.
     fn repeat(&mut self, action: Option<usize>, messages: &[Message]) -> Option<Run> {
-        if self.spent + self.run.cost() > CALLS {
+        if self.spent + self.run.effort() > CALLS {
             return None;
         }
         let mut spared: Vec<u64> = Vec::new();
@@ -186,10 +186,14 @@ impl Experiments<'_> {
 
         // A deadline may depend on the run, so a run that missed one is repeated to its end.
         let end = (self.lost.star == Star::Safe).then(|| self.run.ended_at + SAME_FAILURE);
-        let variation = Variation { end, original: Some(&self.original), spared: &spared };
+        let until = CALLS - self.spent + self.run.calls;
+        let variation =
+            Variation { end, until: Some(until), original: Some(&self.original), spared: &spared };
         let run = (self.runner.vary)(self.storm.run_seed, &self.schedule_without(action), variation);
-        self.spent += run.cost().max(1);
-        Some(run)
+        self.spent += run.effort().max(1);
+
+        // A run that was stopped for its length proves nothing.
+        (run.calls + 1 < until).then_some(run)
     }
 
     /// The schedule also loses what the storm's printed test lacks, so that the test marks the same events.

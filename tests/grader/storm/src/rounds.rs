@@ -20,6 +20,10 @@ const ENOUGH_CALLS: u64 = 1_200_000;
 /// The number of random storms per targeted storm.
 const RANDOM_PER_TARGETED: u64 = 5;
 
+/// The most calls for the aimed storms of a design that has already lost *live*. Such a design often retries
+/// without end, which makes every storm expensive. It gets the whole search once it is live.
+const MAX_EFFORT_UNLESS_LIVE: u64 = 400_000;
+
 /// The search for aimed storms ends after this many unsafe ones.
 const ENOUGH_UNSAFE: usize = 6;
 
@@ -55,7 +59,10 @@ impl Rounds {
 
         let goes_on = goes_on && is_safe(&targeted);
         let calls: u64 = random.iter().chain(&targeted).map(|(_, run)| run.calls).sum();
-        let effort = calls * runner.space.limits.effort / 100;
+        let mut effort = calls * runner.space.limits.effort / 100;
+        if random.iter().chain(&targeted).any(|(_, run)| fails(&run.end, Some(Star::Live))) {
+            effort = effort.min(MAX_EFFORT_UNLESS_LIVE);
+        }
         let mut search = Search::new(runner.space);
         let aimed = runner.search(&mut search, if goes_on { effort } else { 0 }, ENOUGH_UNSAFE, begin);
 

@@ -41,6 +41,9 @@ pub struct Meter {
     pub saves: u64,
 }
 
+/// Encoding and decoding this many bytes takes about as long as a call.
+const BYTES_PER_CALL: u64 = 1500;
+
 /// How long a run that should stop goes on, while the group has not settled.
 const STOP_RETRY: Millis = Millis(100);
 
@@ -88,6 +91,8 @@ pub struct Run {
     pub calls: u64,
     /// The number of messages sent.
     messages: u64,
+    /// The bytes of all messages and saves.
+    encoded: u64,
     /// The time at which the run ended.
     pub(crate) ended_at: Millis,
     /// The crashes that crash loops caused, as faults that repeat them.
@@ -117,6 +122,12 @@ impl Run {
         }
     }
 
+    /// Like [`Run::cost`], but it also counts the time for large messages and saves. Only the search for a
+    /// verdict uses this, because a design must not face fewer storms for saving more.
+    pub(crate) fn effort(&self) -> u64 {
+        self.cost() + self.encoded / BYTES_PER_CALL
+    }
+
     /// Whether the design did the same as in an earlier run of this storm.
     pub(crate) fn repeats(&self, earlier: &Run) -> bool {
         (self.sum, self.order, self.calls, &self.end)
@@ -142,7 +153,7 @@ pub(crate) fn vary<W: World>(
     schedule: &[Timed<RequestOf<W>>],
     variation: Variation<'_>,
 ) -> Run {
-    let mut play = Play::<W>::new(launch, seed, None, None);
+    let mut play = Play::<W>::new(launch, seed, variation.until, None);
     play.matcher = Matcher::new(variation);
     if let Some(end) = variation.end {
         play.plan(end + Millis(1), Event::Interrupt);
@@ -164,6 +175,7 @@ fn finish<W: World>(mut play: Play<'_, W>, schedule: &[Timed<RequestOf<W>>]) -> 
     }
     let Play {
         sum,
+        encoded,
         order,
         idle_since,
         calls,
@@ -187,6 +199,7 @@ fn finish<W: World>(mut play: Play<'_, W>, schedule: &[Timed<RequestOf<W>>]) -> 
         idle_since,
         calls,
         messages: context.meter.messages,
+        encoded,
         ended_at,
         loop_crashes,
         ledger,
@@ -244,6 +257,7 @@ struct Play<'t, W: World> {
     queue: Queue<Event<RequestOf<W>>>,
     sequence: u32,
     sum: u64,
+    encoded: u64,
     order: u64,
     idle_since: Option<Millis>,
     calls: u64,
@@ -290,6 +304,7 @@ impl<'t, W: World> Play<'t, W> {
             queue: Queue::new(),
             sequence: 0,
             sum: 0,
+            encoded: 0,
             order: 0,
             idle_since: None,
             calls: 0,
@@ -663,8 +678,9 @@ impl<'t, W: World> Play<'t, W> {
         }
     }
 
-    /// Adds `bytes` to the run's checksum.
+    /// Adds `bytes` to the run's checksum and total.
     fn count(&mut self, bytes: &[u8]) {
+        self.encoded += bytes.len() as u64;
         self.sum = add(self.sum ^ self.context.now.0, bytes);
     }
 }

@@ -24,12 +24,14 @@ const FINALISTS: usize = 3;
 /// Shrinking or polishing a storm may take as many calls as this number of its runs, within these limits.
 const RUNS: u64 = 200;
 const MIN_CALLS: u64 = 20_000;
-const MAX_SHRINKING_CALLS: u64 = 400_000;
+const MAX_SHRINKING_CALLS: u64 = 200_000;
 const MAX_POLISHING_CALLS: u64 = 150_000;
 /// A variant may fail this much later than its storm, because any change alters the delays of some messages.
 const JITTER: Millis = Millis(20);
 /// A traced and summarised run takes about this many times as long as a plain one.
 const TRACING: u64 = 4;
+/// The length of a verdict that was too expensive to draft. Any other one is preferred.
+const UNMEASURED: usize = usize::MAX;
 /// A verdict with this many lines of evidence and timeline is short enough to end the search.
 const SHORT: usize = 20;
 /// How often the chosen storm is run at most, because a nondeterministic design may not fail each time.
@@ -78,14 +80,19 @@ impl<'a> Trials<'a> {
         if self.spent >= self.budget {
             return None;
         }
-        let variation = Variation { end: self.deadline, ..Variation::default() };
+        let until = Some(self.budget - self.spent + 1);
+        let variation = Variation { end: self.deadline, until, ..Variation::default() };
         let run = (self.runner.vary)(self.storm.run_seed, schedule, variation);
-        self.spent += run.cost().max(1);
+        self.spent += run.effort().max(1);
         (failure(&run.end) == self.failure).then_some(run)
     }
 
-    /// The length of the verdict on a schedule whose run takes this many calls.
+    /// The length of the verdict on a schedule whose run takes this many calls. It is `UNMEASURED` if a few traced
+    /// runs would use up the budget for polishing.
     fn lines(&mut self, schedule: &[Timed<AnyRequest>], calls: u64) -> usize {
+        if calls * TRACING > MAX_POLISHING_CALLS / 4 {
+            return UNMEASURED;
+        }
         self.spent += calls * TRACING;
         lines(&self.runner.draft(&Storm { schedule: schedule.to_vec(), ..*self.storm }))
     }
@@ -105,15 +112,18 @@ impl<'a> Trials<'a> {
         // Actions after the failure have no effect.
         schedule.retain(|timed| timed.at <= run.ended_at);
         sort_by_time(&mut schedule);
-        let mut calls = run.calls;
+        let mut calls = run.effort();
         let schedule =
-            shrink(schedule, |schedule| self.failing(schedule).map(|run| calls = run.calls).is_some());
+            shrink(schedule, |schedule| self.failing(schedule).map(|run| calls = run.effort()).is_some());
         Shrunk { lines: self.lines(&schedule, calls), calls, schedule }
     }
 
     fn polish(&mut self, Shrunk { schedule, lines, .. }: Shrunk) -> (usize, Schedule) {
+        if lines == UNMEASURED {
+            return (lines, schedule);
+        }
         polish(schedule, lines, |schedule| {
-            let calls = self.failing(schedule)?.calls;
+            let calls = self.failing(schedule)?.effort();
             Some(self.lines(schedule, calls))
         })
     }
@@ -161,7 +171,7 @@ impl Runner<'_> {
         let budget = ALL_CALLS.min(spare);
         for (_, played @ (storm, run)) in queue.into_iter().take(CANDIDATES) {
             begin(storm.seed);
-            let mut trials = Trials::new(self, played, run.calls, MAX_SHRINKING_CALLS);
+            let mut trials = Trials::new(self, played, run.effort(), MAX_SHRINKING_CALLS);
             let shrunk = trials.shrink(run);
             spent += trials.spent;
             let is_done = shrunk.lines <= SHORT || spent > budget;

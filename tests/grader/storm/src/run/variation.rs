@@ -17,6 +17,8 @@ const FIRST_NEW: u64 = 1 << 32;
 pub(crate) struct Variation<'a> {
     /// The run is stopped after this time.
     pub(crate) end: Option<Millis>,
+    /// The run is stopped before the call with this number, because a change can make a design flood.
+    pub(crate) until: Option<u64>,
     /// The run whose random numbers are used again.
     pub(crate) original: Option<&'a Original>,
     /// The sorted IDs of messages in the original's trace. Each arrives on time or, if it is a copy, is not
