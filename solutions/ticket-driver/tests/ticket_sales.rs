@@ -27,8 +27,8 @@ fn survives_each_fault(design: &str) {
     assert_eq!(duplicates(&sold), []);
 }
 
-/// The competition of the page "Run your design": the owner is cut off and replaced, and gets a request as soon
-/// as it returns. Returns whether it sells a ticket that its successor has sold.
+/// The competition of the page "Run your design": the owner is cut off and replaced, and gets a request as
+/// soon as it returns. Returns whether it sells a ticket that its successor has sold.
 fn old_owner_sells_twice(design: &str) -> bool {
     let group = start(design);
     let ports = group.ports();

@@ -11,7 +11,8 @@ pub struct Topic {
     pub function: Option<String>,
     /// The rule, in a few words. A topic without one is about the whole function.
     pub rule: Option<String>,
-    /// In a design task, the number of the stage that the topic is about. The `rule` is then the stage's name.
+    /// In a design task, the number of the stage that the topic is about. The `rule` is then the stage's
+    /// name.
     pub stage: Option<usize>,
     /// The names of the known mistakes that this topic explains.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

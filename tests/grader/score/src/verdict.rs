@@ -71,7 +71,8 @@ pub(crate) struct Verdict {
     pub(crate) stage: Option<FailedStage>,
 }
 
-/// The first stage that a design or a program fails, or else the stage of a program's first failing edge case.
+/// The first stage that a design or a program fails, or else the stage of a program's first failing edge
+/// case.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct FailedStage {
     pub(crate) name: String,

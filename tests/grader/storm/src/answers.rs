@@ -174,7 +174,8 @@ pub fn compare<W: World>(file: &str, title: &str, answers: &[(&str, Launch<W::Ta
     assert_recorded(file, &table);
 }
 
-/// Compares `text` with `book/src/traces/designs/FILE.json`. With `STORM_RECORD=1`, it writes that file first.
+/// Compares `text` with `book/src/traces/designs/FILE.json`. With `STORM_RECORD=1`, it writes that file
+/// first.
 fn assert_recorded(file: &str, text: &str) {
     let path = Path::new(env!("CARGO_MANIFEST_DIR"))
         .join("../../../book/src/traces/designs")

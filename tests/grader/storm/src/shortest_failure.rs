@@ -87,8 +87,8 @@ impl<'a> Trials<'a> {
         (failure(&run.end) == self.failure).then_some(run)
     }
 
-    /// The length of the verdict on a schedule whose run takes this many calls. It is `UNMEASURED` if a few traced
-    /// runs would use up the budget for polishing.
+    /// The length of the verdict on a schedule whose run takes this many calls. It is `UNMEASURED` if a few
+    /// traced runs would use up the budget for polishing.
     fn lines(&mut self, schedule: &[Timed<AnyRequest>], calls: u64) -> usize {
         if calls * TRACING > MAX_POLISHING_CALLS / 4 {
             return UNMEASURED;

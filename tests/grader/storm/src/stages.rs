@@ -67,8 +67,8 @@ pub(crate) fn replay_seed(index: usize, run_seed: u64) -> u64 {
     FIRST_SEED + (index as u64 + 1) * SEEDS_PER_STAGE + run_seed
 }
 
-/// The seed of the run's random numbers and its schedule, if `seed` belongs to a stage. Rehearsals stop before
-/// the call with the number `until`, because the design would hang in it there too.
+/// The seed of the run's random numbers and its schedule, if `seed` belongs to a stage. Rehearsals stop
+/// before the call with the number `until`, because the design would hang in it there too.
 pub(crate) fn schedule<W: World>(
     launch: Launch<W::Task>,
     seed: u64,

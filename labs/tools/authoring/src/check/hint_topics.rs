@@ -72,7 +72,8 @@ fn are_design_hints(hints: &[String]) -> bool {
     matches!(hints, [_, _, technique] if !technique.ends_with('?')) && !has_code
 }
 
-/// What is wrong with the stages of a design task. Each has a topic, a worked design and a section of the book.
+/// What is wrong with the stages of a design task. Each has a topic, a worked design and a section of the
+/// book.
 fn stage_faults(repo: &Repo, lab: &Lab, task: &Exercise) -> Vec<String> {
     let mut faults = Vec::new();
     let count = task.stages().count();

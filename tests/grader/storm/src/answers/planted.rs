@@ -47,7 +47,8 @@ pub fn timer() -> Millis {
     TIMER.get()
 }
 
-/// Asserts that the design is safe and live and passes every stage without a bug, and is judged as expected with each of `bugs`.
+/// Asserts that the design is safe and live and passes every stage without a bug, and is judged as expected
+/// with each of `bugs`.
 ///
 /// Whether a storm finds a bug can depend on the design's timing, so each bug gets one of the `timers`. With
 /// `STORM_ALL_TIMERS=1`, each is tried with all three. `STORM_BUG=text` selects bugs by a part of their name.

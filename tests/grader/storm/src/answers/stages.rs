@@ -1,4 +1,5 @@
-//! Tests the stages of a task: correct designs pass all of them, and each worked design one more than the last.
+//! Tests the stages of a task: correct designs pass all of them, and each worked design one more than the
+//! last.
 
 use design::Launch;
 
@@ -22,8 +23,8 @@ pub fn pass_every_stage<W: World>(designs: &[(&str, Launch<W::Task>)]) {
 }
 
 /// Asserts that the first of the `designs`, which is the starter, fails the first stage. Each further one is
-/// the worked design of a stage: it must pass the stages up to that one, and fail the next. With `--nocapture`,
-/// the test prints the verdicts.
+/// the worked design of a stage: it must pass the stages up to that one, and fail the next. With
+/// `--nocapture`, the test prints the verdicts.
 ///
 /// # Panics
 /// If a design gets another score, or if a stage has no worked design.
