@@ -32,10 +32,13 @@ pub struct Stage<W: World> {
     pub steps: fn(&mut Scenario<'_, W>),
 }
 
+/// Runs a schedule until a time, and returns the world.
+type Rehearsal<'a, W> = dyn FnMut(&[Timed<RequestOf<W>>], Millis) -> W + 'a;
+
 /// The storm of a stage, while it is being described. It has the steps of a learner's [`Script`].
 pub struct Scenario<'a, W: World> {
     script: Script<W>,
-    rehearsal: &'a mut dyn FnMut(&[Timed<RequestOf<W>>], Millis) -> W,
+    rehearsal: &'a mut Rehearsal<'a, W>,
     /// Random numbers for the choices that differ between the runs of a stage.
     pub(crate) rng: Rng,
 }

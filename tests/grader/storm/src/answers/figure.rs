@@ -114,7 +114,7 @@ fn reduce(run: &Trace, picks: &[Pick]) -> Trace {
         let Some(&Pick { label, mark, client, .. }) = picked.get(&index) else { continue };
         match (kind, client) {
             (Kind::Send { id, from, to, .. }, _) => {
-                _ = messages.insert(*id, figure.send(at, from, to, label))
+                messages.insert(*id, figure.send(at, from, to, label));
             }
             (Kind::State { host, label: text }, Some(client)) if text.starts_with("reports ") => {
                 figure.message(at, host, client, label);

@@ -19,7 +19,7 @@ pub(super) fn marks(rows: &[Row<'_>], kept: &mut [bool], beginning: usize) -> BT
         match groups.last_mut() {
             _ if *is_kept => shown += 1,
             Some(group) if shown < ROWS_PER_MARK && (group[0] < beginning) == (index < beginning) => {
-                group.push(index)
+                group.push(index);
             }
             _ => {
                 groups.push(vec![index]);
