@@ -1,6 +1,6 @@
 //! The hints for a design: about its first red stage, the rule that it breaks, or the cost that is too high.
 
-use formats::report::{Design, Report};
+use formats::report::{Design, Report, State};
 use lessons::exercises::Exercise;
 use lessons::hints::Topic;
 use lessons::labs::Lab;
@@ -51,14 +51,14 @@ const COMMON: [Common; 3] = [
     },
 ];
 
-/// The topic of the failure that the last verdict on this design has explained. The starter has no verdict,
-/// and fails the first stage.
+/// The topic of the failure that the last verdict on this design has explained. Without a verdict, that
+/// of the first stage.
 pub(crate) fn topic(repo: &Repo, lab: &Lab, exercise: &Exercise) -> Option<Topic> {
-    if !repo.is_written(lab, exercise) {
-        return exercise.stages().next().cloned();
+    let design = Report::read(&repo.last_score(lab)).and_then(|report| report.task);
+    match design.filter(|design| design.id == exercise.id && design.state != State::NotStarted) {
+        Some(design) => select(&exercise.topics, &design),
+        None => exercise.stages().next().cloned(),
     }
-    let design = Report::read(&repo.last_score(lab))?.task?;
-    select(&exercise.topics, &design).filter(|_| design.id == exercise.id)
 }
 
 fn select(topics: &[Topic], Design { stars, rule, stage, .. }: &Design) -> Option<Topic> {

@@ -121,16 +121,25 @@ pub(crate) fn trials() -> Vec<Trial> {
         "each message causes the next",
     ];
     let warning = &["Never two leaders", "nondeterministic", "`HashMap`", "`HashSet`", "clock"];
-    let idle = &["random storms: 0 of 5 pass", "no alarm was set"];
+    let idle = &["✗ stage 1 of 4: a partition", "no alarm was set"];
+    let rare = &["✓ stage 3 of 4", "✗ stage 4 of 4: all faults", "5 of 5 pass; only a rarer kind"];
     let shortened = &["more lines: cargo workbook show 9.3", "epoch: 100, id: 0"];
     vec![
         trial("design_floods", "echo", Some("0"), flood, "★"),
         trial("design_sets_no_alarm", "no_alarm", None, idle, "nondeterministic"),
+        trial(
+            "design_sees_no_count_before_the_last_stage",
+            "no_alarm",
+            None,
+            &["stage 1 of 4"],
+            "random storms",
+        ),
         trial("design_fails_in_hash_order", "unsafe_hash_order", None, warning, "rarer"),
         trial("design_keeps_its_stars_in_hash_order", "hash_order", None, &["★★★", "5 of 5 pass"], "rarer"),
         trial("design_is_warned_in_a_passing_replay", "hash_order", Some("0"), &["nondeterministic"], "★"),
         trial("design_has_a_long_timeline", "verbose", Some("0"), shortened, "no alarm"),
-        trial("design_fails_rarely", "gives_up", None, &["5 of 5 pass; only a rarer kind"], "no alarm"),
+        trial("design_fails_rarely", "gives_up", None, rare, "no alarm"),
+        trial("design_hangs_in_a_rehearsal", "design_loops", Some("3100000"), &["it never returns"], "★"),
     ]
 }
 
