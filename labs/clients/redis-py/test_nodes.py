@@ -76,7 +76,8 @@ class Cluster(Nodes):
         self.master, self.replica, self.other = nodes
         self.other.cluster("ADDSLOTS", 0)
         self.master.cluster("ADDSLOTSRANGE", 1, 16383)
-        for index, node in enumerate(nodes):
+        # With a greater epoch than its master, Redis 8.12 can take the replica's packets for stale ones.
+        for index, node in enumerate([self.replica, self.master, self.other]):
             node.cluster("SET-CONFIG-EPOCH", index + 1)
         for index, node in enumerate(nodes):
             node.cluster("MEET", HOST, PORT + (index + 1) % 3)

@@ -17,7 +17,9 @@ pub(crate) fn create_cluster(scenario: &Scenario<'_>, nodes: &[Node]) -> Result<
     }
     // From the last to the first, because a node accepts its epoch only while it knows no other.
     for (index, node) in nodes.iter().enumerate().rev() {
-        execute(node, &format!("CLUSTER SET-CONFIG-EPOCH {}", index + 1))?;
+        // The replicas get the smaller epochs. Otherwise a master of Redis 8.12 can take its new replica's
+        // packets for stale ones, and list it as a master for ever.
+        execute(node, &format!("CLUSTER SET-CONFIG-EPOCH {}", nodes.len() - index))?;
         for other in &nodes[index + 1..] {
             execute(node, &format!("CLUSTER MEET 127.0.0.1 {}", other.port))?;
         }
