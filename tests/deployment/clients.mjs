@@ -1,7 +1,7 @@
 // Clients with the rules and timeouts of the simulated ones: `schedules/client.rs`, `schedules/discovery.rs`
 // and `clusters/client.rs` in `solutions/runtime/sim/src/nodes`.
 
-/** @import { Reply } from "./connection.mjs" */
+/** @import { Login, Reply } from "./connection.mjs" */
 import { setTimeout as sleep } from "node:timers/promises";
 import { Connection } from "./connection.mjs";
 import { MASTER_NAME } from "./servers.mjs";
@@ -11,23 +11,31 @@ const RESUBSCRIBE_DELAY = 1000;
 const CLUSTER_TIMEOUT = 500;
 const CLUSTER_RETRY_DELAY = 50;
 const CLUSTER_RETRIES = 16;
+const WAIT_TIMEOUT = 1000;
+
+async function confirm(/** @type {Connection} */ connection) {
+    return await connection.within(2 * WAIT_TIMEOUT, connection.send(`WAIT 1 ${WAIT_TIMEOUT}`)) >= 1;
+}
 
 /** Starts at one node, and follows `+switch-master`. It has no timeout, and does not wait for earlier replies. */
 export class SentinelClient {
     tag = "";
     isReady = true;
-    #address;
+    #login;
+    #sentinelLogin;
     #master;
     #connection;
     #hasDiscovered = false;
 
     /**
-     * @param {string} address
+     * @param {Login} login
      * @param {string} master
      * @param {string[]} sentinels
+     * @param {Login} sentinelLogin
      */
-    constructor(address, master, sentinels) {
-        this.#address = address;
+    constructor(login, master, sentinels, sentinelLogin = login) {
+        this.#login = login;
+        this.#sentinelLogin = sentinelLogin;
         this.#master = master;
         this.#connection = this.#connect();
         this.started = this.#connection.attempted;
@@ -38,8 +46,13 @@ export class SentinelClient {
         return this.#connection.send(`SET ${key} 1`);
     }
 
+    /** Whether a replica has the last write. Call this as soon as that write is acknowledged, so that both use one connection. */
+    confirm() {
+        return confirm(this.#connection);
+    }
+
     #connect() {
-        const connection = new Connection(this.#address, this.#master);
+        const connection = new Connection(this.#master, this.#login);
         connection.closed.then(() => sleep(RECONNECT_DELAY)).then(() => {
             if (this.#connection === connection) this.#connection = this.#connect();
         });
@@ -56,15 +69,15 @@ export class SentinelClient {
 
     async #subscribe(/** @type {string} */ sentinel) {
         for (;;) {
-            const connection = new Connection(this.#address, sentinel);
+            const connection = new Connection(sentinel, this.#sentinelLogin);
             // The message is: name, old address, old port, new address, new port.
-            connection.onMessage = ([, , message]) => this.#follow(message.split(" ")[3]);
+            connection.onMessage = ([, , message]) => this.#follow(message.split(" ").slice(3).join(":"));
             await connection.attempted;
             const answer = connection.send(`SENTINEL get-master-addr-by-name ${MASTER_NAME}`);
             connection.send("SUBSCRIBE +switch-master");
             const reply = await answer;
             // A sentinel that has just restarted may be out of date.
-            if (Array.isArray(reply) && !(this.#hasDiscovered && this.#connection.isOpen)) this.#follow(reply[0]);
+            if (Array.isArray(reply) && !(this.#hasDiscovered && this.#connection.isOpen)) this.#follow(reply.join(":"));
             await connection.closed;
             await sleep(RESUBSCRIBE_DELAY);
         }
@@ -74,21 +87,22 @@ export class SentinelClient {
 /** Writes to one slot, one command at a time, and reloads its slot table after any failure. */
 export class ClusterClient {
     isReady = true;
-    #address;
+    #login;
     #nodes;
     #slot;
     #master = "";
+    #lastNode = "";
     #isStale = true;
     /** @type {Map<string, Connection>} */
     #connections = new Map();
 
     /**
-     * @param {string} address
+     * @param {Login} login
      * @param {string[]} nodes
      * @param {{tag: string, slot: number}} shard
      */
-    constructor(address, nodes, { tag, slot }) {
-        this.#address = address;
+    constructor(login, nodes, { tag, slot }) {
+        this.#login = login;
         this.#nodes = nodes;
         this.#slot = slot;
         this.tag = tag;
@@ -103,6 +117,11 @@ export class ClusterClient {
         return reply;
     }
 
+    /** Like `SentinelClient.confirm`. */
+    confirm() {
+        return confirm(/** @type {Connection} */ (this.#connections.get(this.#lastNode)));
+    }
+
     async #refresh() {
         while (this.#isStale) {
             const node = this.#nodes[Math.floor(Math.random() * this.#nodes.length)];
@@ -111,8 +130,8 @@ export class ClusterClient {
             const range = reply.find(([first, last]) => first <= this.#slot && this.#slot <= last);
             // This node knows no owner of the slot at the moment, so ask again.
             if (!range) continue;
-            const [, , [master]] = range;
-            this.#master = master;
+            const [, , [host, port]] = range;
+            this.#master = `${host}:${port}`;
             this.#isStale = false;
         }
     }
@@ -125,7 +144,7 @@ export class ClusterClient {
             this.#isStale = true;
             // An unanswered write may have been applied, so it is not repeated.
             if (retries === CLUSTER_RETRIES || (wasSent && !reply)) return reply;
-            const moved = reply?.message.match(/^MOVED \d+ (.+):/);
+            const moved = reply?.message.match(/^MOVED \d+ (.+)/);
             if (moved) {
                 node = moved[1];
                 continue;
@@ -136,9 +155,10 @@ export class ClusterClient {
     }
 
     async #send(/** @type {string} */ node, /** @type {string} */ command) {
+        this.#lastNode = node;
         let connection = this.#connections.get(node);
         if (!connection?.isOpen) {
-            connection = new Connection(this.#address, node);
+            connection = new Connection(node, this.#login);
             this.#connections.set(node, connection);
             await connection.within(CLUSTER_TIMEOUT, connection.attempted);
         }

@@ -2,8 +2,9 @@
 
 import { connect } from "node:net";
 
-/** All servers listen on this port, each at its own address. */
-export const PORT = 6379;
+const QUERY_TIMEOUT = 5000;
+
+/** @typedef {{from?: string, password?: string}} Login The source address, and the password to send first. */
 
 /** @typedef {any} Reply A string, a number, `null`, an `Error`, or an array of replies. */
 
@@ -42,9 +43,11 @@ export class Connection {
     /** @type {(reply: Reply) => void} Receives the messages of a subscription. */
     onMessage = () => {};
 
-    /** Connects from the address `from` to the server at `to`. */
-    constructor(/** @type {string} */ from, /** @type {string} */ to) {
-        this.#socket = connect({ host: to, port: PORT, localAddress: from, noDelay: true }).setEncoding("latin1");
+    /** Connects to `HOST:PORT`. */
+    constructor(/** @type {string} */ endpoint, /** @type {Login} */ { from, password }) {
+        const [host, port] = endpoint.split(":");
+        this.#socket = connect({ host, port: Number(port), localAddress: from, noDelay: true }).setEncoding("latin1");
+        if (password) this.#socket.on("connect", () => this.send(`AUTH ${password}`));
         // Every error is followed by `close`.
         this.#socket.on("data", text => this.#receive(String(text))).on("error", () => {});
         /** @type {Promise<void>} */
@@ -59,13 +62,15 @@ export class Connection {
     }
 
     /**
-     * Sends an inline command. The result is `undefined` if the connection ends before the reply.
+     * Sends a command, whose words contain no spaces. The result is `undefined` if the connection ends before the reply.
      * @param {string} command
      * @returns {Promise<Reply>}
      */
     async send(command) {
         if (!this.isOpen) return undefined;
-        this.#socket.write(`${command}\r\n`);
+        // Twemproxy does not accept inline commands.
+        const words = command.split(" ");
+        this.#socket.write(`*${words.length}\r\n${words.map(word => `$${word.length}\r\n${word}\r\n`).join("")}`);
         return new Promise(resolve => this.#pending.push(resolve));
     }
 
@@ -90,5 +95,31 @@ export class Connection {
             this.#received = this.#received.slice(parsed[1]);
             (this.#pending.shift() ?? this.onMessage)(parsed[0]);
         }
+    }
+}
+
+/** The tests' own connection to one server. It reconnects when it is needed. */
+export class Observer {
+    /** @type {Connection | undefined} */
+    #connection;
+    #login;
+
+    constructor(/** @type {string} */ endpoint, /** @type {Login} */ login) {
+        this.endpoint = endpoint;
+        this.#login = login;
+    }
+
+    /** The reply to a command, or `undefined` if the server does not answer. */
+    async query(/** @type {string} */ command) {
+        if (!this.#connection?.isOpen) this.#connection = new Connection(this.endpoint, this.#login);
+        const connection = this.#connection;
+        return connection.within(QUERY_TIMEOUT, connection.attempted.then(() => connection.send(command)));
+    }
+
+    /** Like `query`, for a command that must succeed. */
+    async run(/** @type {string} */ command) {
+        const reply = await this.query(command);
+        if (reply === undefined || reply instanceof Error) throw new Error(`${this.endpoint}: ${command}: ${reply ?? "no reply"}`);
+        return reply;
     }
 }

@@ -1,30 +1,11 @@
-// The two kinds of deployment: how their servers form a group, when they agree, and which clients they have.
+// The two kinds of deployment: how their servers form a group, and which clients they have.
 
 /** @import { Server } from "./servers.mjs" */
-import { setTimeout as sleep } from "node:timers/promises";
+import { clusterAgrees, sentinelsAgree, waitUntil, waitUntilAllAnswer } from "./agreement.mjs";
 import { ClusterClient, SentinelClient } from "./clients.mjs";
-import { PORT } from "./connection.mjs";
-import { MASTER_NAME } from "./servers.mjs";
+import { PORT } from "./servers.mjs";
 
 const SLOTS = 16384;
-const POLL = 250;
-const SETUP_TIMEOUT = 120_000;
-
-/**
- * Waits for a step of the setup.
- * @param {string} what
- * @param {() => Promise<boolean>} condition
- */
-async function waitUntil(what, condition) {
-    const deadline = performance.now() + SETUP_TIMEOUT;
-    while (!await condition()) {
-        if (performance.now() > deadline) throw new Error(`Timed out waiting until ${what}.`);
-        await sleep(POLL);
-    }
-}
-
-/** @type {(servers: Server[], command: string) => Promise<string[]>} */
-const askAll = (servers, command) => Promise.all(servers.map(async server => String(await server.query(command))));
 
 /** @type {(servers: Server[], role: string) => Server[]} */
 const withRole = (servers, role) => servers.filter(({ host }) => host.role === role);
@@ -32,16 +13,7 @@ const withRole = (servers, role) => servers.filter(({ host }) => host.role === r
 /** @type {(servers: Server[]) => Promise<void>} */
 async function start(servers) {
     await Promise.all(servers.map(server => server.start()));
-    await waitUntil("the servers answer", async () => (await askAll(servers, "PING")).every(reply => reply === "PONG"));
-}
-
-/** The masters, or `null` unless every other node is a replica that receives the stream of one of them. */
-async function mastersOf(/** @type {Server[]} */ nodes) {
-    const infos = await askAll(nodes, "INFO replication");
-    const masters = nodes.filter((_, index) => infos[index].includes("role:master"));
-    const online = infos.filter(info => info.includes("role:master")).join("").match(/state=online,offset=[1-9]/g) ?? [];
-    const linked = infos.filter(info => info.includes("master_link_status:up"));
-    return [online, linked].every(replicas => replicas.length === nodes.length - masters.length) ? masters : null;
+    await waitUntilAllAnswer(servers);
 }
 
 export class SentinelGroup {
@@ -56,18 +28,12 @@ export class SentinelGroup {
         await waitUntil("the sentinels know everybody", () => this.agrees());
     }
 
-    async agrees() {
-        const masters = await mastersOf(this.nodes);
-        if (masters?.length !== 1) return false;
-        const status = `status=ok,address=${masters[0].address}:${PORT},slaves=${this.nodes.length - 1},sentinels=${this.sentinels.length}`;
-        const states = await askAll(this.sentinels, `SENTINEL master ${MASTER_NAME}`);
-        const peers = await askAll(this.sentinels, `SENTINEL sentinels ${MASTER_NAME}`);
-        return (await askAll(this.sentinels, "INFO sentinel")).every(info => info.includes(status))
-            && ![...states, ...peers].some(fields => /s_down|disconnected|failover_in_progress/.test(fields));
+    agrees() {
+        return sentinelsAgree(this.nodes, this.sentinels);
     }
 
     clientsAt(/** @type {string} */ address) {
-        return [new SentinelClient(address, this.nodes[0].address, this.sentinels.map(sentinel => sentinel.address))];
+        return [new SentinelClient({ from: address }, this.nodes[0].endpoint, this.sentinels.map(sentinel => sentinel.endpoint))];
     }
 }
 
@@ -102,17 +68,11 @@ export class Cluster {
         await waitUntil("the replicas are synchronised", () => this.agrees());
     }
 
-    async agrees() {
-        if (!await mastersOf(this.nodes)) return false;
-        const views = (await askAll(this.nodes, "CLUSTER NODES")).map(text => text.trim().split("\n").map(line => {
-            const [id, , flags = "", master, , , , , ...slots] = line.split(" ");
-            return [id, flags.replace("myself,", ""), master, ...slots].join(" ");
-        }).sort().join("\n"));
-        return views.every(view => view === views[0] && !/fail|handshake/.test(view))
-            && (await askAll(this.nodes, "CLUSTER INFO")).every(info => info.includes("cluster_state:ok"));
+    agrees() {
+        return clusterAgrees(this.nodes);
     }
 
     clientsAt(/** @type {string} */ address) {
-        return this.#shards.map(shard => new ClusterClient(address, this.nodes.map(node => node.address), shard));
+        return this.#shards.map(shard => new ClusterClient({ from: address }, this.nodes.map(node => node.endpoint), shard));
     }
 }

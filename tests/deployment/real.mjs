@@ -7,13 +7,19 @@ import process from "node:process";
 import { promisify } from "node:util";
 
 /** The arguments of `unshare` for a private network, and for processes that cannot outlive the first one. */
-const NAMESPACES = [...process.getuid?.() === 0 ? [] : ["--map-root-user"], "--net", "--pid", "--kill-child"];
+const NAMESPACES = [...process.getuid?.() === 0 ? [] : ["--map-root-user"], "--net", "--pid", "--mount-proc", "--kill-child"];
 const TRIAL = join(import.meta.dirname, "trial.mjs");
 
 /** @type {Ask} The answer also has the `log` of all servers. */
-export async function real(request) {
+export const real = request => inNamespaces(TRIAL, request);
+
+/**
+ * Runs a script in new namespaces. It gets the request as JSON in its argument, and prints its answer as JSON.
+ * @type {(script: string, request: unknown) => Promise<any>}
+ */
+export async function inNamespaces(script, request) {
     // Linux divides the processors among sessions. In its own session, a trial stays on time on a loaded machine.
-    const command = ["setsid", process.execPath, TRIAL, JSON.stringify(request)];
+    const command = ["setsid", process.execPath, script, JSON.stringify(request)];
     const { stdout } = await promisify(execFile)("unshare", [...NAMESPACES, ...command], { maxBuffer: Infinity });
     return JSON.parse(stdout);
 }

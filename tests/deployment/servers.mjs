@@ -7,22 +7,21 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { Connection, PORT } from "./connection.mjs";
+import { Observer } from "./connection.mjs";
 import { OBSERVER } from "./network.mjs";
 
+/** All servers listen on this port, each at its own address. */
+export const PORT = 6379;
 export const MASTER_NAME = "shop";
 const SENTINEL_SETTINGS = ["down-after-milliseconds", "failover-timeout"];
-const QUERY_TIMEOUT = 5000;
 
 /** @typedef {{name: string, role: string, of?: string}} Host A line of a scene, without the word `cluster`. */
 
-export class Server {
+export class Server extends Observer {
     /** @type {ChildProcess | undefined} */
     #process;
     /** @type {Promise<unknown> | undefined} */
     #exited;
-    /** @type {Connection | undefined} */
-    #connection;
     #folder;
 
     /**
@@ -32,6 +31,7 @@ export class Server {
      * @param {string} parent The folder in which the server gets its own.
      */
     constructor(host, request, network, parent) {
+        super(`${network.address(host.name)}:${PORT}`, { from: OBSERVER });
         this.host = host;
         this.address = network.address(host.name);
         this.#folder = join(parent, host.name);
@@ -65,20 +65,6 @@ export class Server {
         await this.#exited;
         const data = readdirSync(this.#folder).filter(name => !/\.(conf|log)$/.test(name));
         data.forEach(name => rmSync(join(this.#folder, name), { recursive: true }));
-    }
-
-    /** The reply to a command, or `undefined` if the server does not answer. */
-    async query(/** @type {string} */ command) {
-        if (!this.#connection?.isOpen) this.#connection = new Connection(OBSERVER, this.address);
-        const connection = this.#connection;
-        return connection.within(QUERY_TIMEOUT, connection.attempted.then(() => connection.send(command)));
-    }
-
-    /** Like `query`, for a command that must succeed. */
-    async run(/** @type {string} */ command) {
-        const reply = await this.query(command);
-        if (reply === undefined || reply instanceof Error) throw new Error(`${this.host.name}: ${command}: ${reply ?? "no reply"}`);
-        return reply;
     }
 
     log() {

@@ -4,13 +4,14 @@
 
 /** @import { Act, Request } from "../../book/src/play/deployment/types.js" */
 /** @import { ClusterClient, SentinelClient } from "./clients.mjs" */
+/** @import { Write } from "./writes.mjs" */
 import { mkdtempSync, rmSync } from "node:fs";
 import process from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
-import { PORT } from "./connection.mjs";
 import { Cluster, SentinelGroup } from "./groups.mjs";
 import { Network } from "./network.mjs";
-import { Server } from "./servers.mjs";
+import { PORT, Server } from "./servers.mjs";
+import { waitsOf } from "./writes.mjs";
 
 const POLL = 250;
 /** A write that has waited for longer than this counts as failed. */
@@ -40,8 +41,6 @@ process.stdin.on("end", () => process.exit(1)).resume();
 for (const host of hosts.filter(({ role }) => role !== "client")) servers.push(new Server(host, request, network, folder));
 const group = request.settings.clients === "cluster" ? new Cluster(servers) : new SentinelGroup(servers);
 await group.form();
-
-/** @typedef {{key: string, at: number, acknowledged?: number}} Write */
 
 /** @type {{name: string, client: ClusterClient | SentinelClient, writes: Write[]}[]} One for each client host and shard. */
 const writers = hosts.filter(({ role }) => role === "client")
@@ -90,18 +89,6 @@ async function perform(act) {
         case "heal-all": return network.heal();
         default: throw new Error(`A trial cannot perform the act "${act.do}".`);
     }
-}
-
-/** Each time from a write to the next `OK`. The last one has no end if the client is still waiting. */
-function waitsOf(/** @type {Write[]} */ writes) {
-    /** @type {{from: number, to?: number}[]} */
-    const waits = [];
-    for (const { at, acknowledged } of writes) {
-        const last = waits.at(-1);
-        if (last && last.to === undefined) last.to = acknowledged;
-        else waits.push({ from: at, to: acknowledged });
-    }
-    return waits;
 }
 
 /** The state of each client host. `writes` has a list for each shard. */
