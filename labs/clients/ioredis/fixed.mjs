@@ -1,13 +1,19 @@
 // ioredis with timeouts, and without resending that could apply a write twice.
 // These settings belong to the version in `package.json`. With another, or with iovalkey, run the drill first.
 
+import process from "node:process";
 import { Cluster, Redis } from "ioredis";
 import { serve } from "./wrapper.mjs";
+
+// ANCHOR: deployment
+// The drill needs none of these variables.
+const { MASTER_NAME = "mymaster", NODE_PASSWORD, SENTINEL_PASSWORD } = process.env;
 
 // In milliseconds. It must be longer than your slowest command, including a blocking one.
 const TIMEOUT = 2000;
 
 const connection = {
+  password: NODE_PASSWORD,
   connectTimeout: TIMEOUT,
   // This fails the command, but leaves the connection open.
   commandTimeout: TIMEOUT,
@@ -37,7 +43,13 @@ function ready(client) {
 
 /** @param {import("./wrapper.mjs").Addresses} sentinels */
 function connectSentinel(sentinels) {
-  return ready(new Redis({ ...standalone, sentinels, name: "mymaster", sentinelCommandTimeout: TIMEOUT }));
+  return ready(new Redis({
+    ...standalone,
+    sentinels,
+    name: MASTER_NAME,
+    sentinelPassword: SENTINEL_PASSWORD,
+    sentinelCommandTimeout: TIMEOUT,
+  }));
 }
 
 /** @param {import("./wrapper.mjs").Addresses} seeds */
@@ -52,6 +64,7 @@ function connectCluster(seeds) {
     retryDelayOnClusterDown: 0,
   });
 }
+// ANCHOR_END: deployment
 
 /** @param {import("./wrapper.mjs").Addresses} addresses */
 function connectEndpoint([endpoint]) {

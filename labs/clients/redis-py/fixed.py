@@ -3,6 +3,7 @@
 These settings belong to the version in `requirements.txt`. With another, run the drill first.
 """
 
+import os
 from typing import Any
 
 from redis import ReadOnlyError, Redis, RedisCluster, Sentinel
@@ -13,6 +14,12 @@ from redis.retry import Retry
 from wrapper import Addresses, connect, serve
 
 # ANCHOR: fixed
+# ANCHOR: deployment
+# The drill needs none of these variables.
+MASTER_NAME = os.getenv("MASTER_NAME", "mymaster")
+NODE_PASSWORD = os.getenv("NODE_PASSWORD")
+SENTINEL_PASSWORD = os.getenv("SENTINEL_PASSWORD")
+
 # In seconds. It must be longer than your slowest command, including a blocking one.
 TIMEOUT = 2
 
@@ -29,18 +36,20 @@ SETTINGS: dict[str, Any] = {
 
 
 def connect_sentinel(sentinels: Addresses) -> Redis:
-    # Add the sentinels' password here, but keep the timeouts.
-    group = Sentinel(sentinels, sentinel_kwargs={**SETTINGS})
-    return group.master_for("mymaster", **SETTINGS)
+    # The sentinels need the timeouts too.
+    group = Sentinel(sentinels, sentinel_kwargs={"password": SENTINEL_PASSWORD, **SETTINGS})
+    return group.master_for(MASTER_NAME, password=NODE_PASSWORD, **SETTINGS)
 
 
 def connect_cluster(seeds: Addresses) -> RedisCluster:
-    return RedisCluster(startup_nodes=[ClusterNode(host, port) for host, port in seeds], **SETTINGS)
+    nodes = [ClusterNode(host, port) for host, port in seeds]
+    return RedisCluster(startup_nodes=nodes, password=NODE_PASSWORD, **SETTINGS)
+    # ANCHOR_END: deployment
 
 
 def connect_endpoint(addresses: Addresses) -> Redis:
     # With no retries, `retry_on_error` only closes the connection.
-    return Redis(*addresses[0], retry_on_error=[ReadOnlyError], **SETTINGS)
+    return Redis(*addresses[0], password=NODE_PASSWORD, retry_on_error=[ReadOnlyError], **SETTINGS)
     # ANCHOR_END: fixed
 
 

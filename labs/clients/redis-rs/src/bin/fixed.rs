@@ -6,41 +6,79 @@
 //! `execute` takes `&mut self`, so give each task its own `Standalone` or `Cluster`, or keep a pool.
 //! This code belongs to the version in `Cargo.toml`. With another, run the drill first.
 
+use std::env;
 use std::time::Duration;
 
 use redis::aio::MultiplexedConnection;
 use redis::cluster::ClusterClient;
 use redis::cluster_async::ClusterConnection;
 use redis::cluster_routing::SingleNodeRoutingInfo;
-use redis::sentinel::{SentinelClient, SentinelServerType::Master};
-use redis::{AsyncConnectionConfig, Client, Cmd, FromRedisValue, RedisError, RedisResult, Value};
+use redis::sentinel::{SentinelClient, SentinelNodeConnectionInfo, SentinelServerType::Master};
+use redis::{
+    AsyncConnectionConfig, Client, Cmd, ConnectionInfo, FromRedisValue, IntoConnectionInfo,
+    RedisConnectionInfo, RedisError, RedisResult, Value,
+};
 use redis_rs_wrapper::{Deployment, endpoint_from_args, serve};
 
+// ANCHOR: deployment
 /// It must be longer than your slowest command, including a blocking one.
 const TIMEOUT: Duration = Duration::from_secs(2);
+
+/// Logs in with the password in this environment variable. The drill needs none.
+fn login(variable: &str) -> RedisConnectionInfo {
+    match env::var(variable) {
+        Ok(password) => RedisConnectionInfo::default().set_password(password),
+        Err(_) => RedisConnectionInfo::default(),
+    }
+}
+
+/// Adds a password to URLs of the form `redis://host:port`.
+fn with_login(urls: Vec<String>, variable: &str) -> RedisResult<Vec<ConnectionInfo>> {
+    let parse = |url: String| Ok(url.into_connection_info()?.set_redis_settings(login(variable)));
+    urls.into_iter().map(parse).collect()
+}
+
+fn connect_sentinel(urls: Vec<String>) -> RedisResult<Standalone> {
+    let sentinels = with_login(urls, "SENTINEL_PASSWORD")?;
+    let name = env::var("MASTER_NAME").unwrap_or_else(|_| "mymaster".into());
+    let nodes = SentinelNodeConnectionInfo::default().set_redis_connection_info(login("NODE_PASSWORD"));
+    let client = SentinelClient::build(sentinels, name, Some(nodes), Master)?;
+    Ok(Standalone { lookup: Lookup::Sentinel(client), connection: None })
+}
+
+fn connect_cluster(urls: Vec<String>) -> RedisResult<Cluster> {
+    let seeds = with_login(urls, "NODE_PASSWORD")?;
+    let client = ClusterClient::builder(seeds).retries(0).response_timeout(TIMEOUT).build()?;
+    Ok(Cluster { client, connection: None })
+}
+// ANCHOR_END: deployment
+
+fn connect_endpoint(url: String) -> RedisResult<Standalone> {
+    let endpoint = url.into_connection_info()?.set_redis_settings(login("NODE_PASSWORD"));
+    Ok(Standalone { lookup: Lookup::Endpoint(Client::open(endpoint)?), connection: None })
+}
 
 #[tokio::main]
 async fn main() -> RedisResult<()> {
     if let Some(url) = endpoint_from_args() {
-        let mut master = Standalone { lookup: Lookup::Endpoint(Client::open(url)?), connection: None };
+        let mut master = connect_endpoint(url)?;
         serve(async |command| master.execute(command).await).await;
         return Ok(());
     }
     match Deployment::from_args() {
         Deployment::Sentinel(urls) => {
-            let client = SentinelClient::build(urls, "mymaster".into(), None, Master)?;
-            let mut master = Standalone { lookup: Lookup::Sentinel(client), connection: None };
+            let mut master = connect_sentinel(urls)?;
             serve(async |command| master.execute(command).await).await;
         }
         Deployment::Cluster(urls) => {
-            let client = ClusterClient::builder(urls).retries(0).response_timeout(TIMEOUT).build()?;
-            let mut cluster = Cluster { client, connection: None };
+            let mut cluster = connect_cluster(urls)?;
             serve(async |command| cluster.execute(command).await).await;
         }
     }
     Ok(())
 }
 
+// ANCHOR: execute
 /// Whether the connection may lead to a node that is no longer the master. An I/O error includes a timeout.
 fn is_stale(error: &RedisError) -> bool {
     error.is_io_error() || error.is_unrecoverable_error() || error.code() == Some("READONLY")
@@ -114,3 +152,4 @@ async fn follow_redirection(
     let mut replies = connection.route_pipeline(pipeline, 0, 2, node).await?;
     replies.pop().ok_or(error)?.extract_error()
 }
+// ANCHOR_END: execute
