@@ -1,14 +1,17 @@
-//! Translates the comments of a Rust listing.
+//! Translates the comments of a listing, which begin with `//` or `#`.
 //!
 //! Each paragraph or list item is one message, so it keeps its translation when the source is rewrapped.
 //! Code, and a comment on the same line as code, stay as they are.
 
+use std::path::Path;
 use std::sync::LazyLock;
 
 use regex_lite::Regex;
 
 use crate::language::{Language, columns, is_wide};
 
+/// The extensions of the files whose comments are translated.
+const EXTENSIONS: [&str; 8] = ["rs", "py", "mjs", "java", "go", "sh", "conf", "yml"];
 /// The width of a translated comment. A page has room for 110 columns, but only in its smallest font.
 const WIDTH: usize = 96;
 /// Chinese punctuation that cannot begin a line.
@@ -18,14 +21,18 @@ const OPENING: &str = "（“";
 
 /// Splits a line of a comment into its prefix, the marker of a list item or a heading, and the text.
 static COMMENT: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"^( *//[/!]? )(- |[0-9]\. |#+ |) *(.+)").expect("a fixed pattern"));
+    LazyLock::new(|| Regex::new(r"^( *(?://[/!]?|#) )(- |[0-9]\. |#+ |) *(.+)").expect("a fixed pattern"));
 /// Matches rustdoc's link to an item, which cannot be followed in a listing.
 static LINK: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"\[(`[^`\n]+`)\](\([^)\n]*\))?").expect("a fixed pattern"));
 
+pub(crate) fn are_translated_in(file: &Path) -> bool {
+    file.extension().is_some_and(|extension| EXTENSIONS.iter().any(|known| extension == *known))
+}
+
 /// The listing with its comments in `language`. A paragraph without a translation keeps its lines.
 pub(crate) fn translated(listing: &str, language: &dyn Language) -> String {
-    rewritten(listing, |english| language.text(english, "A comment in a Rust listing."))
+    rewritten(listing, |english| language.text(english, "A comment in a listing."))
 }
 
 fn rewritten(listing: &str, translate: impl Fn(&str) -> String) -> String {
@@ -109,6 +116,15 @@ mod tests {
         assert_eq!(
             rewritten(listing, |text| format!("<{text}>")),
             "/// <See `a`.>\n///\n/// - <One item.>\n/// - <Two.>\n/// # <Errors>\n/// <None.>"
+        );
+    }
+
+    #[test]
+    fn a_configuration_file_keeps_its_directives() {
+        let listing = "#!/bin/sh\n# One\n# reason.\nmaxmemory 4gb # beside code";
+        assert_eq!(
+            rewritten(listing, |text| format!("<{text}>")),
+            "#!/bin/sh\n# <One reason.>\nmaxmemory 4gb # beside code"
         );
     }
 

@@ -230,7 +230,7 @@ impl Page<'_> {
                 let (file, _) = include::parse(argument);
                 self.done.sources.insert(normalized(&folder.join(file)));
                 let text = include::read(folder, argument)?;
-                if Path::new(file).extension().is_some_and(|extension| extension == "rs") {
+                if comments::are_translated_in(Path::new(file)) {
                     return Ok(comments::translated(&text, language));
                 }
                 let is_page = self.whole.contents.page(file).is_some();
