@@ -4,7 +4,12 @@ import { connect } from "node:net";
 
 const QUERY_TIMEOUT = 5000;
 
-/** @typedef {{from?: string, password?: string}} Login The source address, and the password to send first. */
+/**
+ * @typedef {object} Login
+ * @property {string} [from] The source address.
+ * @property {string} [password]
+ * @property {boolean} [keepAlive] Whether TCP probes an idle connection, and so finds out that the server's host has died.
+ */
 
 /** @typedef {any} Reply A string, a number, `null`, an `Error`, or an array of replies. */
 
@@ -44,9 +49,10 @@ export class Connection {
     onMessage = () => {};
 
     /** Connects to `HOST:PORT`. */
-    constructor(/** @type {string} */ endpoint, /** @type {Login} */ { from, password }) {
+    constructor(/** @type {string} */ endpoint, /** @type {Login} */ { from, password, keepAlive }) {
         const [host, port] = endpoint.split(":");
-        this.#socket = connect({ host, port: Number(port), localAddress: from, noDelay: true }).setEncoding("latin1");
+        const options = { host, port: Number(port), localAddress: from, noDelay: true, keepAlive, keepAliveInitialDelay: 1000 };
+        this.#socket = connect(options).setEncoding("latin1");
         if (password) this.#socket.on("connect", () => this.send(`AUTH ${password}`));
         // Every error is followed by `close`.
         this.#socket.on("data", text => this.#receive(String(text))).on("error", () => {});

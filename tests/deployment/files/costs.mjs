@@ -15,6 +15,7 @@ const round = (/** @type {number} */ seconds) => Math.round(seconds * 10) / 10;
 
 /** @type {(label: string, costs: Cost[]) => (string | number)[]} */
 function row(label, costs) {
+    if (!costs.length) throw new Error(`No run has measured "${label}", so the table stays as it is.`);
     const outages = costs.map(cost => cost.outage).sort((one, other) => one - other);
     const median = outages[Math.floor(outages.length / 2)];
     const lostSeconds = Math.max(...costs.map(cost => cost.lostSeconds));

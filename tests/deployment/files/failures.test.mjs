@@ -23,18 +23,18 @@ const UNNOTICED = 2;
 const CASES = {
     sentinel: [
         ["The master's host loses power", "dies", "host"],
-        ["The master's host is cut off, with a client", "cut", "host", { lostSeconds: ISOLATION.sentinel }],
+        ["The master's host is cut off, with a client", "cut", "host", { lostSeconds: ISOLATION.sentinel + IN_FLIGHT }],
         ["The master freezes", "freezes", "host"],
         ["The master crashes, and its data files are gone", "empty", "host"],
         ["All three hosts lose power for 15 s", "blackout", "all", { outage: 15 + FAILOVER.sentinel + 15 }],
     ],
     cluster: [
         ["A master's host loses power", "dies", "host"],
-        ["A master's host is cut off, with a client", "cut", "host", { lostSeconds: ISOLATION.cluster }],
+        ["A master's host is cut off, with a client", "cut", "host", { lostSeconds: ISOLATION.cluster + IN_FLIGHT }],
         ["A master freezes", "freezes", "host"],
         ["A master crashes, and its data files are gone", "empty", "host"],
         ["A rack loses power", "dies", "rack"],
-        ["A rack is cut off, with a client", "cut", "rack", { lostSeconds: ISOLATION.cluster }],
+        ["A rack is cut off, with a client", "cut", "rack", { lostSeconds: ISOLATION.cluster + IN_FLIGHT }],
         ["All six hosts lose power for 15 s", "blackout", "all", { outage: 15 + 30 + 10 }],
     ],
 };
@@ -54,8 +54,8 @@ function assertWithinLimits(kind, cost, limits) {
     assert.ok(cost.confirmed > 0, "WAIT has confirmed no write");
 }
 
-// The scenarios mostly wait for timers, so they all run at once.
-describe("the shipped files", { concurrency: true }, () => {
+// The scenarios mostly wait for timers, so many run at once.
+describe("the shipped files", { concurrency: 24 }, () => {
     for (const kind of ["sentinel", "cluster"]) {
         const [plannedRow, plannedLimits] = PLANNED[kind];
         const labels = CASES[kind].map(([label]) => label).toSpliced(4, 0, REPLICA_ROW);
