@@ -2,6 +2,7 @@
 
 mod claims;
 mod newer_servers;
+mod orders;
 mod recordings;
 mod sentences;
 mod summaries;

@@ -155,7 +155,9 @@ fn shared_event(step: &Step) -> Option<Shared<'_>> {
         }
         Event::Sentinel(Sentinel::Promoting { replica, .. }) => Shared::Promotion(replica),
         Event::Replica(Replica::Told { own }) => Shared::Conversion(own.as_ref()?),
-        Event::Sentinel(Sentinel::Converting { node }) => Shared::Conversion(node),
+        Event::Sentinel(Sentinel::Converting { node } | Sentinel::Repointing { node }) => {
+            Shared::Conversion(node)
+        }
         Event::Cluster(Cluster::Election { epoch } | Cluster::Vote { epoch, .. })
         | Event::Sentinel(Sentinel::NewEpoch { epoch }) => Shared::Epoch(*epoch),
         Event::Cluster(Cluster::Failed { node, .. }) => Shared::Failed(node.id.as_ref()?),

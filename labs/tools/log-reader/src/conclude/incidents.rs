@@ -13,6 +13,10 @@ use crate::read::{Action, Answer, Cluster, Event, Master, Replica, Sentinel, Ser
 /// A failure after this many milliseconds of silence is a new incident.
 const QUIET: i64 = 60_000;
 
+/// A sentinel's order and the node's line about it may be this many milliseconds apart, because the node may
+/// be frozen, and a single event cannot reveal a wrong clock.
+const MAX_ORDER_GAP: i64 = 600_000;
+
 /// The steps of each incident.
 ///
 /// The reader's repair belongs to the first fault, however late it comes, and the next fault begins another
@@ -26,8 +30,9 @@ const QUIET: i64 = 60_000;
 pub(crate) fn find(timeline: &Timeline) -> Vec<Range<StepId>> {
     let failures = failures(timeline);
     let promotions: BTreeSet<StepId> = timeline.failovers.iter().map(|failover| failover.step).collect();
-    let efforts: BTreeMap<StepId, StepId> =
+    let mut efforts: BTreeMap<StepId, StepId> =
         timeline.outages.iter().map(|outage| (outage.first, outage.last_effort())).collect();
+    efforts.extend(obeyed_orders(timeline));
     let mut starts = Vec::new();
     // Whether the reader's last action was a fault, and what has followed it.
     let (mut is_broken, mut has_failover, mut is_repaired) = (false, false, false);
@@ -71,6 +76,35 @@ pub(crate) fn find(timeline: &Timeline) -> Vec<Range<StepId>> {
     }
     let ends = starts.iter().skip(1).copied().chain([timeline.end()]);
     starts.iter().zip(ends).map(|(start, end)| *start..end).collect()
+}
+
+/// Pairs each order of a sentinel with the line in which the node obeys it, the earlier step first. No
+/// silence between the two ends an incident:
+///
+/// ```text
+/// s1  10:00:00.000  +fix-slave-config slave 10.0.0.2:6379 10.0.0.2 6379 @ shop 10.0.0.1 6379
+/// b   10:03:00.000  REPLICAOF 10.0.0.1:6379 enabled (user request from '…')
+/// ```
+fn obeyed_orders(timeline: &Timeline) -> Vec<(StepId, StepId)> {
+    let Timeline { steps, identities, .. } = timeline;
+    let mut pairs = Vec::new();
+    // Each node's latest line of either kind that has no partner yet.
+    let (mut orders, mut receipts) = (BTreeMap::new(), BTreeMap::new());
+    for (id, step) in StepId::all(steps) {
+        let (node, own_kind, other_kind) = if let Some(address) = step.event().ordered_node() {
+            (identities.of_address(address, step), &mut orders, &mut receipts)
+        } else if matches!(step.event(), Event::Replica(Replica::Told { .. })) {
+            (identities.of_log(step.log), &mut receipts, &mut orders)
+        } else {
+            continue;
+        };
+        let is_near = |earlier: &StepId| step.time - steps[*earlier].time <= MAX_ORDER_GAP;
+        match other_kind.remove(&node).filter(is_near) {
+            Some(earlier) => pairs.push((earlier, id)),
+            None => _ = own_kind.insert(node, id),
+        }
+    }
+    pairs
 }
 
 /// The steps that can begin an incident.
@@ -142,6 +176,8 @@ fn is_failure(step: &Step, is_starting: bool) -> bool {
         Event::Cluster(Cluster::Vote { .. } | Cluster::Denied { .. }) => true,
         Event::Cluster(Cluster::Down) => !is_starting,
         Event::Sentinel(Sentinel::Vote { .. } | Sentinel::Switch { .. } | Sentinel::PeerDown { .. }) => true,
+        // A sentinel logs its order before the node obeys, so it is the first sign of the change.
+        event if event.ordered_node().is_some() => true,
         event if event.is_warning() => !is_starting || step.entry.span > TOGETHER,
         _ => matches!(step.context.change, Some(RoleChange::Demoted(_) | RoleChange::Redirected(_))),
     }
@@ -174,9 +210,12 @@ fn excuse_returns(timeline: &Timeline, failures: &mut BTreeSet<StepId>) {
             awaited.insert(node, None);
         }
         let sync = syncs.next_if(|sync| sync.step <= index);
-        let node = sync.and_then(|sync| sync.replica.clone()).unwrap_or_else(|| identities.of_log(step.log));
+        let ordered = step.event().ordered_node().map(|address| identities.of_address(address, step));
+        let is_return =
+            sync.is_some() || ordered.is_some() || step.is_demotion() || step.event().is_preamble();
 
-        let is_return = sync.is_some() || step.is_demotion() || step.event().is_preamble();
+        let replica = ordered.or_else(|| sync?.replica.clone());
+        let node = replica.unwrap_or_else(|| identities.of_log(step.log));
         if let Some(since) = awaited.get_mut(&node).filter(|since| is_return || since.is_some())
             && step.time - *since.get_or_insert(step.time) <= QUIET
             && !step.event().is_fault()

@@ -288,6 +288,14 @@ impl Event {
         )
     }
 
+    /// The node that a sentinel orders to follow the current master, if this line is such an order.
+    pub(crate) fn ordered_node(&self) -> Option<&Address> {
+        match self {
+            Event::Sentinel(Sentinel::Converting { node } | Sentinel::Repointing { node }) => Some(node),
+            _ => None,
+        }
+    }
+
     /// Whether this is one of the lines with which a process begins.
     pub(crate) fn is_preamble(&self) -> bool {
         matches!(self, Event::Server(Server::Port(_) | Server::OwnId { .. } | Server::Start))

@@ -100,12 +100,17 @@ fn importances(rows: &[Row<'_>]) -> Vec<Importance> {
     let mut warnings = BTreeSet::new();
     let mut alike = BTreeMap::<Vec<&str>, usize>::new();
     let mut importances = Vec::new();
+    let mut has_failover = false;
     for row in rows {
         let event = row.first.event();
+        has_failover |= row.first.is_promotion() || matches!(event, Event::Sentinel(Sentinel::Switch { .. }));
         let is_warning = event.is_warning()
             || (event.is_verbatim() && !event.is_fatal())
             || matches!(event, Event::Replica(Replica::LinkFailed(_)));
-        importances.push(if !is_warning {
+        // After a failover, a sentinel's order only completes it. Without one, the order is the cause.
+        importances.push(if event.ordered_node().is_some() && !has_failover {
+            Importance::Turning
+        } else if !is_warning {
             importance(row.first)
         } else if warnings.insert(row.action()) {
             let count = alike.entry(row.action().split(' ').take(3).collect()).or_default();
