@@ -6,6 +6,18 @@
 
 /** @type {Messages[]} */
 Reflect.get(globalThis, "haSearch").messages = [
+    // A client library cannot get the master's address from a sentinel.
+    {
+        urls: ["troubleshooting.html#sentinel-password"],
+        texts: [
+            "All sentinels are unreachable",
+            "All sentinels are unreachable. Retrying from scratch after",
+            "All sentinels are unreachable and retry is disabled",
+            "No master found",
+            "MasterNotFoundError: No master found for",
+        ],
+    },
+
     // A replication link breaks.
     {
         urls: ["troubleshooting.html#repl-timeout"],
