@@ -13,7 +13,8 @@ import { kill } from "./hosts.mjs";
 
 /**
  * @typedef {{kind: "sentinel", master: string, endpoints: string[]}
- *     | {kind: "cluster", shards: {tag: string, slot: number}[], endpoints: string[]}} ClientOptions
+ *     | {kind: "cluster", shards: {tag: string, slot: number}[], endpoints: string[]}
+ *     | {kind: "proxy", tags: string[], endpoint: string}} ClientOptions
  * @typedef {{plain: Write[][], waiting: Write[][]}} Report Each has a list for each shard.
  */
 
@@ -29,7 +30,7 @@ export class Load {
     }
 
     /** @returns {Promise<Report>} */
-    async #report() {
+    async report() {
         this.#process.send("report");
         const [report] = await once(this.#process, "message");
         return report;
@@ -39,11 +40,11 @@ export class Load {
     async waitUntilWriting(/** @type {number | undefined} */ timeout = undefined) {
         const now = Date.now();
         const isWriting = (/** @type {Write[]} */ writes) => writes.some(({ at, acknowledged }) => at >= now && acknowledged);
-        await waitUntil("the client writes to every shard", async () => (await this.#report()).plain.every(isWriting), timeout);
+        await waitUntil("the client writes to every shard", async () => (await this.report()).plain.every(isWriting), timeout);
     }
 
     async stop() {
-        const report = await this.#report();
+        const report = await this.report();
         await kill(this.#process);
         return report;
     }

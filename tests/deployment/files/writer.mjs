@@ -1,4 +1,4 @@
-// The process of a `Load`. It writes to each shard twice in each interval: once plainly, and once with `WAIT`.
+// The process of a `Load`. It writes to each shard twice in each interval: once plainly, and once with `WAIT`, unless it uses a proxy.
 // Each message of its parent is answered with all writes so far.
 
 /** @import { Write } from "../writes.mjs" */
@@ -7,6 +7,7 @@ import process from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { ClusterClient, SentinelClient } from "../clients.mjs";
 import { INTERVAL } from "./load.mjs";
+import { ProxyClient } from "./proxy-client.mjs";
 import { PASSWORDS } from "./templates.mjs";
 
 /** @type {ClientOptions & {prefix: string}} */
@@ -16,8 +17,9 @@ const login = { password: PASSWORDS["node password"] };
 /** One for each shard. */
 function newClients() {
     switch (options.kind) {
-        case "sentinel": return [new SentinelClient(login, options.master, options.endpoints, { password: PASSWORDS["sentinel password"] })];
+        case "sentinel": return [new SentinelClient(login, options.master, options.endpoints, { password: PASSWORDS["sentinel password"], keepAlive: true })];
         case "cluster": return options.shards.map(shard => new ClusterClient(login, options.endpoints, shard));
+        case "proxy": return options.tags.map(tag => new ProxyClient(login, options.endpoint, tag));
     }
 }
 
@@ -34,7 +36,7 @@ function startWriting(client, name, confirms) {
         writes.push(write);
         if (await client.set(write.key) !== "OK") return;
         write.acknowledged = Date.now();
-        if (confirms) write.confirmed = await client.confirm();
+        if (confirms && "confirm" in client) write.confirmed = await client.confirm();
     }
     client.started.then(async () => {
         for (;;) {
@@ -48,5 +50,5 @@ function startWriting(client, name, confirms) {
 }
 
 const plain = newClients().map((client, shard) => startWriting(client, `plain-${shard}`, false));
-const waiting = newClients().map((client, shard) => startWriting(client, `waiting-${shard}`, true));
+const waiting = options.kind === "proxy" ? [] : newClients().map((client, shard) => startWriting(client, `waiting-${shard}`, true));
 process.on("message", () => process.send?.({ plain, waiting }));

@@ -1,0 +1,130 @@
+// The scenarios behind the tables of the proxies' page: each host fails in turn, and returns, while a client writes.
+
+/** @import { Host, Lan } from "./hosts.mjs" */
+/** @import { Service } from "./service.mjs" */
+import { setTimeout as sleep } from "node:timers/promises";
+import { waitUntil } from "../agreement.mjs";
+import { Load, outageOf } from "./load.mjs";
+import { ProxyDeployment } from "./proxy.mjs";
+
+/** Nothing replaces a cache server, so the test decides how long its failure lasts. */
+export const CACHE_FAILURE_LASTS = 10_000;
+
+/**
+ * @typedef {{host: Host, service: Service}} Victim
+ * @typedef {(victim: Victim, lan: Lan) => unknown} Act
+ * @typedef {{outages: number[], lostShare: number[]}} Cost For the keys of each cache server: the longest time without an
+ *     acknowledged write, in seconds, and the share of the writes from before the failure that are gone.
+ */
+
+/** @type {Record<string, {strike: Act, repair: Act}>} */
+const FAULTS = {
+    dies: { strike: ({ host }) => host.powerOff(), repair: ({ host }) => host.boot() },
+    cut: { strike: ({ host }, lan) => lan.cut([host]), repair: ({ host }, lan) => lan.heal([host]) },
+    freezes: { strike: ({ service }) => service.signal("SIGSTOP"), repair: ({ service }) => service.signal("SIGCONT") },
+};
+
+/** Installs the deployment, and starts a client on a host of its own. */
+async function installWithClient(/** @type {Lan} */ lan) {
+    const deployment = await ProxyDeployment.install(lan);
+    return { deployment, load: new Load(await lan.add("client"), await deployment.clientOptions()) };
+}
+
+/**
+ * What the client sees while `failure` runs, and until the deployment has recovered.
+ * @type {(deployment: ProxyDeployment, load: Load, failure: () => Promise<void>) => Promise<Cost>}
+ */
+async function measure(deployment, load, failure) {
+    const startedAt = Date.now();
+    await load.waitUntilWriting();
+    const failedAt = Date.now();
+    await failure();
+    await waitUntil("the deployment has recovered", () => deployment.agrees());
+    await load.waitUntilWriting();
+
+    const plain = (await load.report()).plain.map(writes => writes.filter(({ at }) => at >= startedAt));
+    const stored = new Set((await Promise.all(deployment.caches.map(cache => cache.run("KEYS *")))).flat());
+    const earlier = plain.map(writes => writes.filter(({ acknowledged = Infinity }) => acknowledged <= failedAt));
+    return {
+        outages: plain.map(writes => outageOf({ plain: [writes], waiting: [] })),
+        lostShare: earlier.map(writes => writes.filter(({ key }) => !stored.has(key)).length / writes.length),
+    };
+}
+
+/**
+ * Returns a cost for each cache server, in their order.
+ * @type {(lan: Lan, fault: string) => Promise<Cost[]>}
+ */
+export async function failCaches(lan, fault) {
+    const { deployment, load } = await installWithClient(lan);
+    const { strike, repair } = FAULTS[fault];
+    const costs = [];
+    for (const cache of deployment.caches) {
+        costs.push(await measure(deployment, load, async () => {
+            await strike(cache, lan);
+            await sleep(CACHE_FAILURE_LASTS);
+            await repair(cache, lan);
+        }));
+    }
+    return costs;
+}
+
+/**
+ * Strikes each proxy and each balancer, and repairs it once the client writes without it. This needs IPVS.
+ * @type {(lan: Lan) => Promise<(Cost & {role: string, fault: string})[]>}
+ */
+export async function failBehindVirtualAddress(lan) {
+    const { deployment, load } = await installWithClient(lan);
+    /** @type {(Cost & {role: string, fault: string})[]} */
+    const costs = [];
+
+    /** @type {(role: string, fault: string, victim: Victim, isNoticed: () => boolean) => Promise<void>} */
+    async function fail(role, fault, victim, isNoticed) {
+        const cost = await measure(deployment, load, async () => {
+            await FAULTS[fault].strike(victim, lan);
+            await waitUntil(`the failure of ${victim.host.name} is noticed`, async () => isNoticed());
+            await load.waitUntilWriting();
+            await FAULTS[fault].repair(victim, lan);
+        });
+        costs.push({ role, fault, ...cost });
+    }
+
+    // Each failure drives the client's connections to the other proxy, which is the next victim.
+    for (const fault of Object.keys(FAULTS)) {
+        const [active] = deployment.activeBalancers();
+        for (const proxy of deployment.proxies) await fail("proxy", fault, proxy, () => active.healthyProxies() === 1);
+    }
+    for (const fault of ["dies", "cut"]) {
+        for (const role of ["standby", "active"]) {
+            const [active] = deployment.activeBalancers();
+            const [standby] = deployment.balancers.filter(balancer => balancer !== active);
+            // A standby that is cut off takes the address too, and the two must settle that after the repair.
+            const successor = role === "standby" && fault === "dies" ? active : standby;
+            await fail(role, fault, role === "active" ? active : standby, () => successor.isActive());
+        }
+    }
+    return costs;
+}
+
+/**
+ * Strikes the active balancer, and returns the seconds until the other one has the virtual address. This needs no IPVS.
+ * @type {(lan: Lan) => Promise<number[]>}
+ */
+export async function moveVirtualAddress(lan) {
+    const deployment = await ProxyDeployment.install(lan);
+    const seconds = [];
+    for (const fault of ["dies", "dies", "cut"]) {
+        const [active] = deployment.activeBalancers();
+        const [standby] = deployment.balancers.filter(balancer => balancer !== active);
+        const standbyStates = () => active.host.log().split("Entering BACKUP STATE").length;
+        const [statesBefore, failedAt] = [standbyStates(), performance.now()];
+        await FAULTS[fault].strike(active, lan);
+        await waitUntil("the address has moved", async () => standby.isActive());
+        seconds.push((performance.now() - failedAt) / 1000);
+
+        await FAULTS[fault].repair(active, lan);
+        if (fault === "dies") await waitUntil("keepalived has started", async () => standbyStates() > statesBefore);
+        await waitUntil("one balancer has the address", () => deployment.agrees());
+    }
+    return seconds;
+}
