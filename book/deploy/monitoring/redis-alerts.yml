@@ -61,9 +61,10 @@ groups:
     annotations:
       runbook_url: http://localhost:3000/troubleshooting.html#misconf
 
-  # This sentinel does not reach the master, and no failover has replaced it within 30 s.
+  # Most sentinels that answer say that the master is down, and no failover has helped within 30 s. One
+  # is not enough: a failover's leader reports the old master until the other replica has synchronised.
   - alert: SentinelMasterDown
-    expr: min by (group, instance) (redis_sentinel_master_status) == 0
+    expr: avg by (group) (redis_sentinel_master_status) < 0.5
     for: 30s
     labels: {severity: critical}
     annotations:

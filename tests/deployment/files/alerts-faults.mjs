@@ -51,14 +51,16 @@ export async function sentinelFaults(/** @type {SentinelDeployment} */ { members
         alerts: [on("RedisNoReplica", master), on("SentinelNoSpare", sentinelOf(master)), on("SentinelNoSpare", sentinelOf(stale))],
         async strike() {
             for (const { host } of [successor, stale]) await master.host.run(`ip route add blackhole ${host.address}`);
-            const named = async () => (await sentinelOf(stale).run("SENTINEL GET-MASTER-ADDR-BY-NAME shop")).join(":");
+            const hasSwitched = async () => String(await sentinelOf(stale).query("INFO sentinel")).includes(`status=ok,address=${successor.endpoint}`);
             // This leaves time for Sentinel to repeat a failed election twice.
-            await waitUntil("there is a second master", async () => await named() === successor.endpoint, 300_000);
+            await waitUntil("there is a second master", hasSwitched, 300_000);
         },
     }, {
-        title: "the new master's host loses power, and one sentinel cannot replace it",
-        alerts: [on("SentinelMasterDown", sentinelOf(stale)), on("RedisDown", successor), on("RedisDown", sentinelOf(successor))],
-        strike: () => successor.host.powerOff(),
+        title: "both masters' hosts lose power, and one sentinel cannot fail over",
+        alerts: [{ alertname: "SentinelMasterDown" }, on("RedisDown", successor), on("RedisDown", sentinelOf(successor))],
+        async strike() {
+            await Promise.all([master.host.powerOff(), successor.host.powerOff()]);
+        },
     }];
 }
 
