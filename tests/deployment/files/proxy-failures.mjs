@@ -2,13 +2,17 @@
 
 /** @import { Host, Lan } from "./hosts.mjs" */
 /** @import { Service } from "./service.mjs" */
+import { execFileSync } from "node:child_process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { waitUntil } from "../agreement.mjs";
+import { Connection } from "../connection.mjs";
 import { Load, outageOf } from "./load.mjs";
-import { ProxyDeployment } from "./proxy.mjs";
+import { ProxyDeployment, VIRTUAL_ADDRESS } from "./proxy.mjs";
 
 /** Nothing replaces a cache server, so the test decides how long its failure lasts. */
 export const CACHE_FAILURE_LASTS = 10_000;
+/** `garp_master_refresh`, and time for a slow machine. */
+const ANNOUNCEMENT_TIMEOUT = 2000 + 3000;
 
 /**
  * @typedef {{host: Host, service: Service}} Victim
@@ -113,7 +117,10 @@ export async function failBehindVirtualAddress(lan) {
 export async function moveVirtualAddress(lan) {
     const deployment = await ProxyDeployment.install(lan);
     const seconds = [];
-    for (const fault of ["dies", "dies", "cut"]) {
+    // Any packet puts the address into our ARP cache.
+    await new Connection(`${VIRTUAL_ADDRESS}:6379`, {}).attempted;
+    // keepalived repeats its announcement 5 s after a takeover. Only the last cut is too late for that to repair our cache.
+    for (const fault of ["dies", "dies", "cut", "cut", "cut"]) {
         const [active] = deployment.activeBalancers();
         const [standby] = deployment.balancers.filter(balancer => balancer !== active);
         const standbyStates = () => active.host.log().split("Entering BACKUP STATE").length;
@@ -125,6 +132,9 @@ export async function moveVirtualAddress(lan) {
         await FAULTS[fault].repair(active, lan);
         if (fault === "dies") await waitUntil("keepalived has started", async () => standbyStates() > statesBefore);
         await waitUntil("one balancer has the address", () => deployment.agrees());
+        const mac = JSON.parse(await deployment.activeBalancers()[0].host.run("ip -json link show eth0"))[0].address;
+        const isAnnounced = async () => execFileSync("ip", ["neighbour", "show", VIRTUAL_ADDRESS]).includes(mac);
+        await waitUntil("our ARP cache names the active balancer", isAnnounced, ANNOUNCEMENT_TIMEOUT);
     }
     return seconds;
 }
