@@ -29,7 +29,8 @@ jobs:
         part: >-
           ${{ fromJSON((github.event_name == 'schedule' || github.event_name == 'workflow_dispatch')
           && '["nightly-node", "nightly-seeds", "nightly-suites", "nightly-drills", "nightly-programs", "nightly-copies",
-          "nightly-sessions", "nightly-shells", "nightly-platforms", "nightly-deployment", "nightly-pages", "nightly-rust"]'
+          "nightly-sessions", "nightly-shells", "nightly-platforms", "nightly-deployment", "nightly-shipped", "nightly-pages",
+          "nightly-rust"]'
           || '["lints", "tests", "book"]') }}
     runs-on: ubuntu-latest
     # Debian has everything that `.ci/run` installs, and a fixed release of Rust has no new lints.
@@ -37,12 +38,12 @@ jobs:
       image: rust:1.100-bookworm
       # Without an init process, nothing reaps orphans, and a stopped daemon stays a zombie.
       # A browser needs more shared memory than a container's 64 MB.
-      # Each night, tests/deployment creates network namespaces. It mounts nothing, so Docker's AppArmor profile allows that.
-      # The sessions with a full disk need namespaces too, and mount a tmpfs in them, which that profile forbids.
+      # Each night, tests/deployment and the sessions with a full disk create namespaces. They mount folders in them, which
+      # Docker's AppArmor profile forbids.
       options: >-
         --init --shm-size=1g
-        ${{ contains(fromJSON('["nightly-sessions", "nightly-deployment"]'), matrix.part) && '--cap-add=SYS_ADMIN --cap-add=NET_ADMIN' || '' }}
-        ${{ matrix.part == 'nightly-sessions' && '--security-opt=apparmor=unconfined' || '' }}
+        ${{ contains(fromJSON('["nightly-sessions", "nightly-deployment", "nightly-shipped"]'), matrix.part)
+        && '--cap-add=SYS_ADMIN --cap-add=NET_ADMIN --security-opt=apparmor=unconfined' || '' }}
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v7
@@ -59,13 +60,14 @@ jobs:
       # It installs actionlint, mdBook, geckodriver and newer Redis and Valkey, which Debian does not have.
       - uses: mamba-org/setup-micromamba@v3
       # The container of `book` may create no namespaces, so it leaves the sessions with a full disk or their own network
-      # to `nightly-sessions`.
-      # That part skips a claim about some releases of Redis or Valkey if it has another release.
+      # to `nightly-sessions`, and the files of book/deploy to `nightly-shipped`, whose kernel may lack IPVS.
+      # `nightly-sessions` skips a claim about some releases of Redis or Valkey if it has another release.
       # The copies of `nightly-copies` have no `.git`.
       - run: >-
           bash .ci/run --strict
           ${{ matrix.part == 'book' && '--allow-skip "user namespaces"' || '' }}
           ${{ matrix.part == 'nightly-sessions' && '--allow-skip "for other versions"' || '' }}
+          ${{ matrix.part == 'nightly-shipped' && '--allow-skip IPVS' || '' }}
           ${{ matrix.part == 'nightly-copies' && '--allow-skip "not a git clone"' || '' }}
           ${{ matrix.part }}
       # A job that runs out of time counts as cancelled.

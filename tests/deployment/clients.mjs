@@ -13,8 +13,8 @@ const CLUSTER_RETRY_DELAY = 50;
 const CLUSTER_RETRIES = 16;
 const WAIT_TIMEOUT = 1000;
 
-async function confirm(/** @type {Connection} */ connection) {
-    return await connection.within(2 * WAIT_TIMEOUT, connection.send(`WAIT 1 ${WAIT_TIMEOUT}`)) >= 1;
+async function confirm(/** @type {Connection} */ connection, /** @type {number} */ replicas) {
+    return await connection.within(2 * WAIT_TIMEOUT, connection.send(`WAIT ${replicas} ${WAIT_TIMEOUT}`)) >= replicas;
 }
 
 /** Starts at one node, and follows `+switch-master`. It has no timeout, and does not wait for earlier replies. */
@@ -46,9 +46,9 @@ export class SentinelClient {
         return this.#connection.send(`SET ${key} 1`);
     }
 
-    /** Whether a replica has the last write. Call this as soon as that write is acknowledged, so that both use one connection. */
-    confirm() {
-        return confirm(this.#connection);
+    /** Whether so many replicas have the last write. Call this as soon as that write is acknowledged, so that both use one connection. */
+    confirm(/** @type {number} */ replicas) {
+        return confirm(this.#connection, replicas);
     }
 
     #connect() {
@@ -118,8 +118,8 @@ export class ClusterClient {
     }
 
     /** Like `SentinelClient.confirm`. */
-    confirm() {
-        return confirm(/** @type {Connection} */ (this.#connections.get(this.#lastNode)));
+    confirm(/** @type {number} */ replicas) {
+        return confirm(/** @type {Connection} */ (this.#connections.get(this.#lastNode)), replicas);
     }
 
     async #refresh() {

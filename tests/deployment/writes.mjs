@@ -1,8 +1,8 @@
 // The record of a client's writes.
 
 /**
- * The times are in milliseconds. A write is `confirmed` once `WAIT` has reported that a replica has it.
- * @typedef {{key: string, at: number, acknowledged?: number, confirmed?: boolean}} Write
+ * The times are in milliseconds. A write is `confirmed` once `WAIT` has reported that some or all replicas have it.
+ * @typedef {{key: string, at: number, acknowledged?: number, confirmed?: "some" | "all"}} Write
  */
 
 /** Each time from a write to the next `OK`. The last one has no end if the client is still waiting. */

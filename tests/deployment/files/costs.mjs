@@ -9,18 +9,23 @@ import process from "node:process";
 import { SERVERS } from "../local.mjs";
 
 const MEASURED = join(import.meta.dirname, "../../../book/src/traces/measured");
-const COLUMNS = ["failure", "runs", "seconds without writes: median", "worst", "seconds of lost writes: worst", "writes lost despite `WAIT 1`"];
+const COLUMNS = ["failure", "runs", "seconds without writes: median", "worst", "seconds of lost writes: worst"];
+/** The further columns, each with the field that it sums. Under Sentinel a master has two replicas, and in the cluster one. */
+const LOST_DESPITE_WAIT = /** @type {const} */ ({
+    sentinel: [["writes lost despite `WAIT 1`", "lostDespiteSome"], ["despite `WAIT 2`", "lostDespiteAll"]],
+    cluster: [["writes lost despite `WAIT 1`", "lostDespiteAll"]],
+});
 
 const round = (/** @type {number} */ seconds) => Math.round(seconds * 10) / 10;
 
-/** @type {(label: string, costs: Cost[]) => (string | number)[]} */
-function row(label, costs) {
+/** @type {(kind: keyof typeof LOST_DESPITE_WAIT, label: string, costs: Cost[]) => (string | number)[]} */
+function row(kind, label, costs) {
     if (!costs.length) throw new Error(`No run has measured "${label}", so the table stays as it is.`);
     const outages = costs.map(cost => cost.outage).sort((one, other) => one - other);
     const median = outages[Math.floor(outages.length / 2)];
     const lostSeconds = Math.max(...costs.map(cost => cost.lostSeconds));
-    const confirmedLost = costs.reduce((sum, cost) => sum + cost.confirmedLost, 0);
-    return [label, costs.length, round(median), round(Math.max(...outages)), round(lostSeconds), confirmedLost];
+    const lostDespiteWait = LOST_DESPITE_WAIT[kind].map(([, field]) => costs.reduce((sum, cost) => sum + cost[field], 0));
+    return [label, costs.length, round(median), round(Math.max(...outages)), round(lostSeconds), ...lostDespiteWait];
 }
 
 /** The names and versions of the servers that the tests use. */
@@ -30,23 +35,34 @@ export function serverVersions() {
 }
 
 /**
- * @param {string} name The page shows it as `measured/NAME`.
- * @param {string} test The path of the test file.
+ * Writes the table that a page shows as `measured/NAME`. `test` is the file whose runs it has.
+ * @param {{name: string, title: string, test: string, columns: string[], rows: (string | number)[][]}} table
+ * @param {string[]} otherPrograms Those that have run besides the servers.
+ */
+export function writeTable({ name, title, test, columns, rows }, otherPrograms = []) {
+    // `HA_MACHINE` describes a machine that is unusual, such as an emulator.
+    const machine = process.env.HA_MACHINE ?? `${availableParallelism()} cores, Linux`;
+    const measured = {
+        command: `node --test tests/deployment/files/${test}`,
+        machine: `${machine}, a network namespace for each host`,
+        with: [serverVersions(), ...otherPrograms].join(", "),
+        date: new Date().toISOString().slice(0, 10),
+    };
+    const table = { kind: "table", title, columns: columns.map(column => ({ name: column, unit: "" })), rows, measured };
+    writeFileSync(join(MEASURED, `${name}.json`), `${JSON.stringify(table, null, 2)}\n`);
+}
+
+/**
+ * @param {keyof typeof LOST_DESPITE_WAIT} kind
  * @param {Map<string, Cost[]>} rows The costs of all runs, by the row's label.
  */
-export function record(name, test, rows) {
+export function record(kind, rows) {
     if (process.env.HA_RECORD !== "1") return;
-    const table = {
-        kind: "table",
+    writeTable({
+        name: `deploy-${kind}`,
         title: "What each failure costs",
-        columns: COLUMNS.map(column => ({ name: column, unit: "" })),
-        rows: [...rows].map(([label, costs]) => row(label, costs)),
-        measured: {
-            command: `node --test tests/deployment/files/${test}`,
-            machine: `${availableParallelism()} cores, Linux, a network namespace for each host`,
-            with: serverVersions(),
-            date: new Date().toISOString().slice(0, 10),
-        },
-    };
-    writeFileSync(join(MEASURED, `${name}.json`), `${JSON.stringify(table, null, 2)}\n`);
+        test: "failures.test.mjs",
+        columns: [...COLUMNS, ...LOST_DESPITE_WAIT[kind].map(([column]) => column)],
+        rows: [...rows].map(([label, costs]) => row(kind, label, costs)),
+    });
 }

@@ -1,6 +1,7 @@
 // The scenarios behind the pages' tables: each host or rack fails in turn, and returns, while clients write.
 
 /** @import { Host, Lan } from "./hosts.mjs" */
+/** @import { Loss } from "./load.mjs" */
 /** @import { Member } from "./member.mjs" */
 import { setTimeout as sleep } from "node:timers/promises";
 import { waitUntil } from "../agreement.mjs";
@@ -43,7 +44,8 @@ const FAULTS = {
 
 /**
  * The times are in seconds. `outage` is that of a client outside the failure, and the loss includes a client that is cut off too.
- * @typedef {{role: string, outage: number, lostSeconds: number, confirmed: number, confirmedLost: number, failedElections: number}} Cost
+ * `allOff` is the time for which no host ran, which includes the time that a busy machine takes to boot them.
+ * @typedef {Loss & {role: string, outage: number, failedElections: number, allOff?: number}} Cost
  */
 
 /**
@@ -51,8 +53,9 @@ const FAULTS = {
  * @param {SentinelDeployment | ClusterDeployment} deployment
  * @param {Host[]} clientHosts The first one is outside the failure.
  * @param {(outside: Load) => Promise<void>} failure
+ * @param {() => Promise<boolean>} hasRecovered
  */
-async function measure(deployment, clientHosts, failure) {
+async function measure(deployment, clientHosts, failure, hasRecovered = () => deployment.agrees()) {
     const failedElections = () => deployment.members.flatMap(({ host }) => host.log().match(/abort-not-elected|Failover attempt expired/g) ?? []).length;
     const failedBefore = failedElections();
     const options = await deployment.clientOptions();
@@ -60,11 +63,32 @@ async function measure(deployment, clientHosts, failure) {
     await Promise.all(loads.map(load => load.waitUntilWriting()));
 
     await failure(loads[0]);
-    await waitUntil("the deployment has recovered", () => deployment.agrees(), RECOVERY_TIMEOUT);
+    await waitUntil("the deployment has recovered", hasRecovered, RECOVERY_TIMEOUT);
     await Promise.all(loads.map(load => load.waitUntilWriting()));
 
     const reports = await Promise.all(loads.map(load => load.stop()));
     return { outage: outageOf(reports[0]), ...await lossOf(reports, deployment.members), failedElections: failedElections() - failedBefore };
+}
+
+/** @type {(members: Member[]) => Promise<Member | undefined>} */
+async function masterAmong(members) {
+    const areMasters = await Promise.all(members.map(member => member.isMaster()));
+    return members[areMasters.indexOf(true)];
+}
+
+/**
+ * The members that fail in each turn.
+ * @param {SentinelDeployment | ClusterDeployment} deployment
+ * @param {"host" | "rack" | "all"} victims
+ * @returns {AsyncGenerator<Member[], void, void>}
+ */
+async function* turns(deployment, victims) {
+    if (victims === "all") return yield deployment.members;
+    if (victims === "rack") return yield* /** @type {ClusterDeployment} */ (deployment).racks;
+    // The replicas come first, so that both roles have a turn.
+    yield* deployment.members.toReversed().map(member => [member]);
+    // Unlike the first master, this one has files that the servers have rewritten.
+    if (deployment instanceof SentinelDeployment) yield [/** @type {Member} */ (await masterAmong(deployment.members))];
 }
 
 /**
@@ -77,24 +101,21 @@ export async function failInTurn(lan, { kind, fault, victims, behindNat }) {
     const deployment = await (kind === "sentinel" ? SentinelDeployment : ClusterDeployment).install(lan, { behindNat });
     const clientHost = await lan.add("client");
     const { strike, repair, stopsAll } = FAULTS[fault];
-    // The replicas come first, so that both roles have a turn.
-    const turns = {
-        host: deployment.members.toReversed().map(member => [member]),
-        rack: deployment instanceof ClusterDeployment ? deployment.racks : [],
-        all: [deployment.members],
-    };
 
     const costs = [];
-    for (const members of turns[victims]) {
+    for await (const members of turns(deployment, victims)) {
         const role = victims !== "host" ? victims : await members[0].isMaster() ? "master" : "replica";
         const clientHosts = fault === "cut" ? [clientHost, members[0].host] : [clientHost];
+        let allOff = 0;
         const cost = await measure(deployment, clientHosts, async outside => {
+            const began = performance.now();
             await strike(members, lan);
             await sleep(FAILURE_LASTS);
             if (!stopsAll) await outside.waitUntilWriting(RECOVERY_TIMEOUT);
             await repair?.(members, lan);
+            if (stopsAll) allOff = (performance.now() - began) / 1000;
         });
-        costs.push({ role, ...cost });
+        costs.push({ role, allOff, ...cost });
         if (deployment instanceof ClusterDeployment) await deployment.failBack();
     }
     return costs;
@@ -111,5 +132,41 @@ export async function plannedFailover(lan, { kind }) {
         await waitUntil("a sentinel accepts the failover", async () => await deployment.sentinels[0].query("SENTINEL FAILOVER shop") === "OK");
         await waitUntil("the master is replaced", async () => (await deployment.members[0].query("ROLE"))?.[0] === "slave");
     });
+    return [{ role: "master", ...cost }];
+}
+
+/**
+ * Freezes the master of a Sentinel group until just after the promotion, while the other replica still follows it.
+ * @type {(lan: Lan) => Promise<Cost[]>}
+ */
+export async function wakeDuringFailover(lan) {
+    const deployment = await SentinelDeployment.install(lan);
+    const clientHost = await lan.add("client");
+    const costs = [];
+    for (let turn = 0; turn < 3; turn++) {
+        const master = /** @type {Member} */ (await masterAmong(deployment.members));
+        const replicas = deployment.members.filter(member => member !== master);
+        const cost = await measure(deployment, [clientHost], async () => {
+            master.service.signal("SIGSTOP");
+            await waitUntil("a replica is promoted", async () => Boolean(await masterAmong(replicas)), RECOVERY_TIMEOUT);
+            master.service.signal("SIGCONT");
+        });
+        costs.push({ role: "master", ...cost });
+    }
+    return costs;
+}
+
+/**
+ * Crashes a cluster's master, and deletes its `nodes.conf` too. It returns as a stranger, so the cluster never agrees again.
+ * @type {(lan: Lan) => Promise<Cost[]>}
+ */
+export async function loseDisk(lan) {
+    const deployment = await ClusterDeployment.install(lan);
+    const [master] = deployment.members;
+    const failure = () => {
+        master.deleteData([]);
+        return master.service.crash();
+    };
+    const cost = await measure(deployment, [await lan.add("client")], failure, async () => await master.query("PING") === "PONG");
     return [{ role: "master", ...cost }];
 }

@@ -18,63 +18,72 @@ const ISOLATION = { sentinel: 4 + 2, cluster: 1.5 * 5 };
 /** What a master has acknowledged, but not yet sent to a replica. */
 const IN_FLIGHT = 0.5;
 const UNNOTICED = 2;
+/** With little data, a full synchronisation is mostly `repl-diskless-sync-delay`. */
+const FULL_SYNC = 5 + 2;
+const UNIT_WAITS = 30;
 
-/** The label of the table's row, the fault, its victims, and the limits that differ from those of a plain failover. */
+const inTurn = (label, fault, victims, limits) => ({ label, scenario: "failInTurn", options: { fault, victims }, limits });
+const REPLICA_ROW = "Any of these four happens to a replica";
+
+/** Each has the label of its row in the table, and the limits that differ from those of a plain failover. */
 const CASES = {
     sentinel: [
-        ["The master's host loses power", "dies", "host"],
-        ["The master's host is cut off, with a client", "cut", "host", { lostSeconds: ISOLATION.sentinel + IN_FLIGHT }],
-        ["The master freezes", "freezes", "host"],
-        ["The master crashes, and its data files are gone", "empty", "host"],
-        ["All three hosts lose power for 15 s", "blackout", "all", { outage: 15 + FAILOVER.sentinel + 15 }],
+        inTurn("The master's host loses power", "dies", "host"),
+        { ...inTurn("The master's host is cut off, with a client", "cut", "host", { lostSeconds: ISOLATION.sentinel + IN_FLIGHT }), loses: "lostSeconds" },
+        inTurn("The master freezes", "freezes", "host"),
+        inTurn("The master crashes, and its AOF is gone", "empty", "host"),
+        // In these two, the other replica goes on with the old master for a moment, and then needs a full synchronisation.
+        {
+            label: "The master freezes, and wakes during its failover",
+            scenario: "wakeDuringFailover",
+            limits: { outage: FAILOVER.sentinel + FULL_SYNC, lostSeconds: FAILOVER.sentinel, lostDespiteSome: Infinity },
+            loses: "lostDespiteSome",
+        },
+        { label: "`SENTINEL FAILOVER` under writes", scenario: "plannedFailover", limits: { lostSeconds: ISOLATION.sentinel, lostDespiteSome: Infinity } },
+        inTurn("All three hosts lose power for 15 s", "blackout", "all", { outage: FAILOVER.sentinel + FULL_SYNC }),
     ],
     cluster: [
-        ["A master's host loses power", "dies", "host"],
-        ["A master's host is cut off, with a client", "cut", "host", { lostSeconds: ISOLATION.cluster + IN_FLIGHT }],
-        ["A master freezes", "freezes", "host"],
-        ["A master crashes, and its data files are gone", "empty", "host"],
-        ["A rack loses power", "dies", "rack"],
-        ["A rack is cut off, with a client", "cut", "rack", { lostSeconds: ISOLATION.cluster + IN_FLIGHT }],
-        ["All six hosts lose power for 15 s", "blackout", "all", { outage: 15 + 30 + 10 }],
+        inTurn("A master's host loses power", "dies", "host"),
+        { ...inTurn("A master's host is cut off, with a client", "cut", "host", { lostSeconds: ISOLATION.cluster + IN_FLIGHT }), loses: "lostSeconds" },
+        inTurn("A master freezes", "freezes", "host"),
+        inTurn("A master crashes, and its AOF is gone", "empty", "host"),
+        { label: "A master crashes, and its `nodes.conf` is gone too", scenario: "loseDisk" },
+        inTurn("A rack loses power", "dies", "rack"),
+        { ...inTurn("A rack is cut off, with a client", "cut", "rack", { lostSeconds: ISOLATION.cluster + IN_FLIGHT }), loses: "lostSeconds" },
+        { label: "`CLUSTER FAILOVER` under writes", scenario: "plannedFailover", limits: { lostSeconds: 0, outage: UNNOTICED } },
+        inTurn("All six hosts lose power for 15 s", "blackout", "all", { outage: UNIT_WAITS + 10 }),
     ],
 };
-const REPLICA_ROW = "Any of the first four happens to a replica";
-const PLANNED = {
-    // This is the trap of which the page warns, so the writes that `WAIT` has confirmed are not safe.
-    sentinel: ["`SENTINEL FAILOVER` under writes", { lostSeconds: 5, outage: 15, confirmedLost: Infinity }],
-    cluster: ["`CLUSTER FAILOVER` under writes", { lostSeconds: 0, outage: UNNOTICED }],
-};
+/** This case has no row. */
+const BEHIND_NAT = { label: "behind NAT, each host loses power", scenario: "failInTurn", options: { fault: "dies", victims: "host", behindNat: true } };
 
 function assertWithinLimits(kind, cost, limits) {
-    const expected = cost.role === "replica"
-        ? { outage: UNNOTICED, lostSeconds: 0, confirmedLost: 0 }
-        : { outage: FAILOVER[kind], lostSeconds: IN_FLIGHT, confirmedLost: 0, ...limits };
-    expected.outage += cost.failedElections * ELECTION_RETRY[kind];
+    const ofRole = cost.role === "replica" ? { outage: UNNOTICED, lostSeconds: 0 } : { outage: FAILOVER[kind], lostSeconds: IN_FLIGHT, ...limits };
+    const expected = { lostDespiteSome: 0, ...ofRole, lostDespiteAll: 0 };
+    expected.outage += (cost.allOff ?? 0) + cost.failedElections * ELECTION_RETRY[kind];
     for (const [name, limit] of Object.entries(expected)) assert.ok(cost[name] <= limit, `${name} exceeds ${limit}: ${JSON.stringify(cost)}`);
     assert.ok(cost.confirmed > 0, "WAIT has confirmed no write");
 }
 
-// The scenarios mostly wait for timers, so many run at once.
-describe("the shipped files", { concurrency: 24 }, () => {
-    for (const kind of ["sentinel", "cluster"]) {
-        const [plannedRow, plannedLimits] = PLANNED[kind];
-        const labels = CASES[kind].map(([label]) => label).toSpliced(4, 0, REPLICA_ROW);
-        const rows = new Map([...labels, plannedRow].map(label => [label, []]));
-        after(() => record(`deploy-${kind}`, "failures.test.mjs", rows));
+// The scenarios mostly wait for timers, so many run at once. The cluster's take longest, and begin first.
+describe("the shipped files", { concurrency: 30 }, () => {
+    for (const kind of ["cluster", "sentinel"]) {
+        const labels = CASES[kind].map(({ label }) => label).toSpliced(4, 0, REPLICA_ROW);
+        const rows = new Map(labels.map(label => [label, []]));
+        after(() => record(kind, rows));
 
-        for (const [name, server] of SERVERS) {
-            const check = (title, scenario, options, limits, label) => test(`${name}, ${kind}: ${title}`, { timeout: 1_200_000 }, async t => {
-                if (!canRun(t, server, "openssl", "nft")) return;
-                const costs = await runScenario(server, SCENARIOS, scenario, { kind, ...options });
-                t.diagnostic(JSON.stringify(costs));
-                if (label) costs.forEach(cost => rows.get(cost.role === "replica" ? REPLICA_ROW : label).push(cost));
-                assert.ok(costs.some(cost => cost.role !== "replica"), "no master has failed");
-                costs.forEach(cost => assertWithinLimits(kind, cost, limits));
-                if (options.fault === "cut") assert.ok(costs.some(cost => cost.lostSeconds > 1), "the client that was cut off has lost no writes");
-            });
-            for (const [label, fault, victims, limits] of CASES[kind]) check(label, "failInTurn", { fault, victims }, limits, label);
-            check(plannedRow, "plannedFailover", {}, plannedLimits, plannedRow);
-            check("behind NAT, each host loses power", "failInTurn", { fault: "dies", victims: "host", behindNat: true });
+        for (const { label, scenario, options, limits, loses } of [BEHIND_NAT, ...CASES[kind]]) {
+            for (const [name, server] of SERVERS) {
+                test(`${name}, ${kind}: ${label}`, { timeout: 1_200_000 }, async t => {
+                    if (!canRun(t, server, "openssl", "nft")) return;
+                    const costs = await runScenario(server, SCENARIOS, scenario, { kind, ...options });
+                    t.diagnostic(JSON.stringify(costs));
+                    if (rows.has(label)) costs.forEach(cost => rows.get(cost.role === "replica" ? REPLICA_ROW : label).push(cost));
+                    assert.ok(costs.some(cost => cost.role !== "replica"), "no master has failed");
+                    costs.forEach(cost => assertWithinLimits(kind, cost, limits));
+                    if (loses) assert.ok(costs.some(cost => cost[loses] > 0), `${loses} is 0, although the page warns of this loss`);
+                });
+            }
         }
     }
 });

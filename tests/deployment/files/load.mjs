@@ -15,7 +15,7 @@ import { kill } from "./hosts.mjs";
  * @typedef {{kind: "sentinel", master: string, endpoints: string[]}
  *     | {kind: "cluster", shards: {tag: string, slot: number}[], endpoints: string[]}
  *     | {kind: "proxy", tags: string[], endpoint: string}} ClientOptions
- * @typedef {{plain: Write[][], waiting: Write[][]}} Report Each has a list for each shard.
+ * @typedef {{plain: Write[][], waiting: Write[][]}} Report Each has a list for each client.
  */
 
 /** The milliseconds between two writes of a client. */
@@ -56,13 +56,26 @@ export function outageOf(/** @type {Report} */ { plain }) {
 }
 
 /**
- * What none of the `nodes` has: the seconds of acknowledged writes on the worst shard, and the number of confirmed writes.
- * @type {(reports: Report[], nodes: Observer[]) => Promise<{lostSeconds: number, confirmed: number, confirmedLost: number}>}
+ * @typedef {object} Loss
+ * @property {number} lostSeconds The seconds of acknowledged writes that the worst shard has lost.
+ * @property {number} confirmed The writes that all replicas have confirmed.
+ * @property {number} lostDespiteAll The number of those that are lost.
+ * @property {number} lostDespiteSome The lost writes that waited for only some of the replicas.
+ */
+
+/**
+ * A write is lost if none of the `nodes` has it.
+ * @type {(reports: Report[], nodes: Observer[]) => Promise<Loss>}
  */
 export async function lossOf(reports, nodes) {
     const stored = new Set((await Promise.all(nodes.map(node => node.run("KEYS *")))).flat());
     const isLost = (/** @type {Write} */ write) => write.acknowledged !== undefined && !stored.has(write.key);
     const lostByShard = reports.flatMap(({ plain }) => plain).map(writes => writes.filter(isLost).length);
-    const confirmed = reports.flatMap(({ waiting }) => waiting.flat()).filter(write => write.confirmed);
-    return { lostSeconds: Math.max(...lostByShard) * INTERVAL / 1000, confirmed: confirmed.length, confirmedLost: confirmed.filter(isLost).length };
+    const { all = [], some = [] } = Object.groupBy(reports.flatMap(({ waiting }) => waiting.flat()), write => write.confirmed ?? "none");
+    return {
+        lostSeconds: Math.max(...lostByShard) * INTERVAL / 1000,
+        confirmed: all.length,
+        lostDespiteAll: all.filter(isLost).length,
+        lostDespiteSome: some.filter(isLost).length,
+    };
 }

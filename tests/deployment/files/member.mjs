@@ -24,10 +24,10 @@ export class Member extends Observer {
         return (await this.run("ROLE"))[0] === "master";
     }
 
-    /** Deletes the snapshot and the AOF. The node keeps its identity in a cluster. */
-    deleteData() {
+    /** Deletes the snapshot and the AOF. In a cluster, the node keeps its identity, unless `keep` lacks that file. */
+    deleteData(keep = ["nodes.conf"]) {
         const folder = this.host.path("/var/lib/redis");
-        const data = readdirSync(folder).filter(name => name !== "nodes.conf");
+        const data = readdirSync(folder).filter(name => !keep.includes(name));
         data.forEach(name => rmSync(join(folder, name), { recursive: true }));
     }
 }

@@ -31,7 +31,7 @@ export class SentinelDeployment {
             host.write("/etc/redis/redis.conf", fill(node, values));
             host.write("/etc/redis/sentinel.conf", fill(sentinel, values));
 
-            const unit = fill(template("sentinel/wait-for-failover.conf"), values);
+            const unit = template("sentinel/wait-for-failover.conf");
             deployment.members.push(new Member(host, unit, behindNat ? PUBLISHED[6379] : 6379, prefix));
             const service = new Service(host, [...prefix, "redis-server", "/etc/redis/sentinel.conf", "--sentinel"]);
             const endpoint = `${host.address}:${behindNat ? PUBLISHED[26379] : 26379}`;

@@ -22,7 +22,7 @@ export class Service {
     constructor(host, command, unit = "") {
         this.#host = host;
         this.#command = command;
-        this.#before = unit.replaceAll("\\\n", " ").match(/^ExecStartPre=\+?(.*)$/m)?.[1];
+        this.#before = unit.replaceAll("\\\n", " ").match(/^ExecStartPre=\+?(.*)$/m)?.[1].replaceAll("$$", "$");
         this.#restarts = /^Restart=always$/m.test(unit);
         host.enable(() => this.start());
     }

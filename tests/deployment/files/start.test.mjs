@@ -6,11 +6,8 @@ import { join } from "node:path";
 import { describe, test } from "node:test";
 import { SERVERS } from "../local.mjs";
 import { canRun, runScenario } from "./scenario.mjs";
-import { PASSWORDS } from "./templates.mjs";
 
-const node = (...files) => ({
-    files, path: "/etc/redis/redis.conf", command: ["redis-server", "/etc/redis/redis.conf"], port: 6379, password: PASSWORDS["node password"],
-});
+const node = (...files) => ({ files, path: "/etc/redis/redis.conf", command: ["redis-server", "/etc/redis/redis.conf"], port: 6379 });
 const STARTS = [
     node("sentinel/redis.conf", "sentinel/replica.conf"),
     {
@@ -18,7 +15,6 @@ const STARTS = [
         path: "/etc/redis/sentinel.conf",
         command: ["redis-server", "/etc/redis/sentinel.conf", "--sentinel"],
         port: 26379,
-        password: PASSWORDS["sentinel password"],
     },
     node("cluster/redis.conf"),
 ];
@@ -28,9 +24,10 @@ describe("a server starts only with its passwords, and then requires one", { con
         for (const start of STARTS) {
             test(`${name}: ${start.files[0]}`, { timeout: 120_000 }, async t => {
                 if (!canRun(t, server, "openssl")) return;
-                const { exitCodes, withoutPassword } = await runScenario(server, join(import.meta.dirname, "starting.mjs"), "startFile", start);
-                assert.deepEqual(new Set(exitCodes), new Set([1]));
-                assert.match(withoutPassword, /NOAUTH/);
+                const seen = await runScenario(server, join(import.meta.dirname, "starting.mjs"), "startFile", start);
+                assert.deepEqual(new Set(seen.exitCodes), new Set([1]));
+                assert.match(seen.withoutPassword, /NOAUTH/);
+                assert.match(seen.withEmptyPasswords, /DENIED/);
             });
         }
     }

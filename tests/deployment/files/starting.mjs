@@ -3,12 +3,15 @@
 /** @import { Lan } from "./hosts.mjs" */
 import { waitUntil } from "../agreement.mjs";
 import { Observer } from "../connection.mjs";
+import { kill } from "./hosts.mjs";
 import { fill, template } from "./templates.mjs";
 
 /**
  * `files` are joined, and written to `path`. The server that `command` starts listens on `port` of the host's address.
- * @typedef {{files: string[], path: string, command: string[], port: number, password: string}} Start
+ * @typedef {{files: string[], path: string, command: string[], port: number}} Start
  */
+
+const PASSWORD = /\{\{\w+ password\}\}/g;
 
 /** The names of the placeholders in a text. */
 const placeholders = (/** @type {string} */ text) => [...text.matchAll(/\{\{(.+?)\}\}/g)].map(([, name]) => name);
@@ -16,9 +19,10 @@ const placeholders = (/** @type {string} */ text) => [...text.matchAll(/\{\{(.+?
 /**
  * Starts the server once for each password's placeholder, with only that one left, and then with all filled in.
  * Returns the exit codes of the former, and the reply of the latter to a `PING` without the password.
- * @type {(lan: Lan, start: Start) => Promise<{exitCodes: unknown[], withoutPassword: string}>}
+ * Last, it returns that reply from a server whose passwords a template has filled with `""`.
+ * @type {(lan: Lan, start: Start) => Promise<{exitCodes: unknown[], withoutPassword: string, withEmptyPasswords: string}>}
  */
-export async function startFile(lan, { files, path, command, port, password }) {
+export async function startFile(lan, { files, path, command, port }) {
     const host = await lan.add("host");
     const other = await lan.add("other");
     const text = files.map(template).join("");
@@ -28,15 +32,19 @@ export async function startFile(lan, { files, path, command, port, password }) {
     if (text.includes("cluster.crt")) await host.run(`cd /etc/redis\n${fill(certificate, addresses)}`);
 
     const exitCodes = [];
-    for (const { index, 0: placeholder } of text.matchAll(/\{\{\w+ password\}\}/g)) {
+    for (const { index, 0: placeholder } of text.matchAll(PASSWORD)) {
         host.write(path, fill(text.slice(0, index), addresses) + placeholder + fill(text.slice(index + placeholder.length), addresses));
         exitCodes.push(await host.run(`timeout 10 ${command.join(" ")}`).then(() => 0, error => error.code));
     }
 
-    host.write(path, fill(text, addresses));
-    host.start(command);
-    const endpoint = `${host.address}:${port}`;
-    const client = new Observer(endpoint, { password });
-    await waitUntil("the server answers", async () => await client.query("PING") === "PONG", 20_000);
-    return { exitCodes, withoutPassword: String(await new Observer(endpoint, {}).query("PING")) };
+    const stranger = new Observer(`${host.address}:${port}`, {});
+    async function pingAsStranger(/** @type {string} */ file) {
+        host.write(path, fill(file, addresses));
+        const server = host.start(command);
+        let reply;
+        await waitUntil("the server answers", async () => Boolean(reply = await stranger.query("PING")), 20_000);
+        await kill(server);
+        return String(reply);
+    }
+    return { exitCodes, withoutPassword: await pingAsStranger(text), withEmptyPasswords: await pingAsStranger(text.replace(PASSWORD, '""')) };
 }

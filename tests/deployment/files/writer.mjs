@@ -1,4 +1,4 @@
-// The process of a `Load`. It writes to each shard twice in each interval: once plainly, and once with `WAIT`, unless it uses a proxy.
+// The process of a `Load`. In each interval, it writes to each shard plainly, and with a `WAIT` for each possible number of replicas.
 // Each message of its parent is answered with all writes so far.
 
 /** @import { Write } from "../writes.mjs" */
@@ -13,6 +13,7 @@ import { PASSWORDS } from "./templates.mjs";
 /** @type {ClientOptions & {prefix: string}} */
 const options = JSON.parse(process.argv[2]);
 const login = { password: PASSWORDS["node password"] };
+const replicasOfMaster = { sentinel: 2, cluster: 1, proxy: 0 }[options.kind];
 
 /** One for each shard. */
 function newClients() {
@@ -24,10 +25,10 @@ function newClients() {
 }
 
 /**
- * Starts to write, and returns the list that grows with each write.
- * @type {(client: ReturnType<typeof newClients>[number], name: string, confirms: boolean) => Write[]}
+ * Starts to write, and returns the list that grows with each write. Each write waits for `replicas`, unless that is 0.
+ * @type {(client: ReturnType<typeof newClients>[number], name: string, replicas: number) => Write[]}
  */
-function startWriting(client, name, confirms) {
+function startWriting(client, name, replicas) {
     /** @type {Write[]} */
     const writes = [];
     async function writeOnce() {
@@ -36,19 +37,20 @@ function startWriting(client, name, confirms) {
         writes.push(write);
         if (await client.set(write.key) !== "OK") return;
         write.acknowledged = Date.now();
-        if (confirms && "confirm" in client) write.confirmed = await client.confirm();
+        if (replicas && "confirm" in client && await client.confirm(replicas)) write.confirmed = replicas === replicasOfMaster ? "all" : "some";
     }
     client.started.then(async () => {
         for (;;) {
             const done = client.isReady && writeOnce();
             // A later write must not come between a write and its `WAIT`.
-            if (confirms) await done;
+            if (replicas) await done;
             await sleep(INTERVAL);
         }
     });
     return writes;
 }
 
-const plain = newClients().map((client, shard) => startWriting(client, `plain-${shard}`, false));
-const waiting = options.kind === "proxy" ? [] : newClients().map((client, shard) => startWriting(client, `waiting-${shard}`, true));
+const writeToEachShard = (/** @type {number} */ replicas) => newClients().map((client, shard) => startWriting(client, `${replicas}:${shard}`, replicas));
+const plain = writeToEachShard(0);
+const waiting = Array.from({ length: replicasOfMaster }, (_, index) => writeToEachShard(index + 1)).flat();
 process.on("message", () => process.send?.({ plain, waiting }));
