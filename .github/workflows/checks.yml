@@ -67,7 +67,7 @@ jobs:
           bash .ci/run --strict
           ${{ matrix.part == 'book' && '--allow-skip "user namespaces"' || '' }}
           ${{ matrix.part == 'nightly-sessions' && '--allow-skip "for other versions"' || '' }}
-          ${{ matrix.part == 'nightly-shipped' && '--allow-skip IPVS' || '' }}
+          ${{ matrix.part == 'nightly-shipped' && '--allow-skip "LVS serves"' || '' }}
           ${{ matrix.part == 'nightly-copies' && '--allow-skip "not a git clone"' || '' }}
           ${{ matrix.part }}
       # A job that runs out of time counts as cancelled.
