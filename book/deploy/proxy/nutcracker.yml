@@ -6,8 +6,10 @@ cache:
   # Clients must send this password, and the proxy sends it to the servers.
   redis_auth: {{node password}}
 
-  # The default hash spreads similar keys badly. Keys with the same {tag} share a server.
+  # The default hash can give a whole run of keys, such as order:10 to order:99, to one server.
   hash: md5
+
+  # Keys with the same {tag} share a server.
   hash_tag: "{}"
 
   # Without a timeout, a request to a frozen server waits for ever.

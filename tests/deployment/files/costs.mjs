@@ -29,7 +29,7 @@ function row(kind, label, costs) {
 }
 
 /** The names and versions of the servers that the tests use. */
-export function serverVersions() {
+function serverVersions() {
     const programs = SERVERS.flatMap(([, program]) => program ?? []);
     return programs.map(program => execFileSync(program, ["--version"], { encoding: "utf8" }).replace(/ server v=(\S+)[^]*/, " $1")).join(", ");
 }

@@ -1,13 +1,9 @@
 // The tables of the proxies' page. With `HA_RECORD=1`, a test writes them from its runs.
 
 /** @import { Cost } from "./proxy-failures.mjs" */
-import { writeFileSync } from "node:fs";
-import { availableParallelism } from "node:os";
-import { join } from "node:path";
 import process from "node:process";
-import { serverVersions } from "./costs.mjs";
+import { writeTable } from "./costs.mjs";
 
-const MEASURED = join(import.meta.dirname, "../../../book/src/traces/measured");
 const COLUMNS = ["failure", "runs", "seconds of failed writes: median", "worst", "servers that lost their keys"];
 
 /** @type {(label: string, costs: Cost[]) => (string | number)[]} */
@@ -18,24 +14,13 @@ function row(label, costs) {
 }
 
 /**
- * Leaves a table as it is if its scenarios were skipped. `HA_MACHINE` describes a machine that is unusual, such as an emulator.
+ * Leaves a table as it is if its scenarios were skipped.
  * @param {string} name The page shows it as `measured/NAME`.
  * @param {string} title
  * @param {Map<string, Cost[]>} rows The costs of all runs, by the row's label.
  */
 export function recordCosts(name, title, rows) {
     if (process.env.HA_RECORD !== "1" || rows.values().some(costs => !costs.length)) return;
-    const table = {
-        kind: "table",
-        title,
-        columns: COLUMNS.map(column => ({ name: column, unit: "" })),
-        rows: [...rows].map(([label, costs]) => row(label, costs)),
-        measured: {
-            command: "node --test tests/deployment/files/proxy.test.mjs",
-            machine: `${process.env.HA_MACHINE ?? `${availableParallelism()} cores, Linux`}, a network namespace for each host`,
-            with: `${serverVersions()}, Debian's Twemproxy and keepalived`,
-            date: new Date().toISOString().slice(0, 10),
-        },
-    };
-    writeFileSync(join(MEASURED, `${name}.json`), `${JSON.stringify(table, null, 2)}\n`);
+    const table = { name, title, test: "proxy.test.mjs", columns: COLUMNS, rows: [...rows].map(([label, costs]) => row(label, costs)) };
+    writeTable(table, ["Debian's Twemproxy and keepalived"]);
 }

@@ -2,6 +2,7 @@
 
 /** @import { Host, Lan } from "./hosts.mjs" */
 /** @import { Service } from "./service.mjs" */
+import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { waitUntil } from "../agreement.mjs";
@@ -98,14 +99,12 @@ export async function failBehindVirtualAddress(lan) {
         const [active] = deployment.activeBalancers();
         for (const proxy of deployment.proxies) await fail("proxy", fault, proxy, () => active.healthyProxies() === 1);
     }
-    for (const fault of ["dies", "cut"]) {
-        for (const role of ["standby", "active"]) {
-            const [active] = deployment.activeBalancers();
-            const [standby] = deployment.balancers.filter(balancer => balancer !== active);
-            // A standby that is cut off takes the address too, and the two must settle that after the repair.
-            const successor = role === "standby" && fault === "dies" ? active : standby;
-            await fail(role, fault, role === "active" ? active : standby, () => successor.isActive());
-        }
+    // Each round swaps the roles. The cut has two rounds, because the higher IP address wins if both balancers claim the virtual one.
+    for (const fault of ["dies", "cut", "cut"]) {
+        const { active, standby } = deployment.roles();
+        await fail("standby", fault, standby, () => fault === "dies" || (standby.state() !== "BACKUP" && standby.healthyProxies() === 0));
+        assert.ok(active.isActive(), "the standby has taken the address");
+        await fail("active", fault, active, () => standby.isActive());
     }
     return costs;
 }
@@ -121,20 +120,37 @@ export async function moveVirtualAddress(lan) {
     await new Connection(`${VIRTUAL_ADDRESS}:6379`, {}).attempted;
     // keepalived repeats its announcement 5 s after a takeover. Only the last cut is too late for that to repair our cache.
     for (const fault of ["dies", "dies", "cut", "cut", "cut"]) {
-        const [active] = deployment.activeBalancers();
-        const [standby] = deployment.balancers.filter(balancer => balancer !== active);
-        const standbyStates = () => active.host.log().split("Entering BACKUP STATE").length;
-        const [statesBefore, failedAt] = [standbyStates(), performance.now()];
-        await FAULTS[fault].strike(active, lan);
+        const { active, standby } = deployment.roles();
+        // A balancer that is cut off keeps the address only if it still reaches a proxy.
+        const island = [active.host, deployment.proxies[0].host];
+        const failedAt = performance.now();
+        await (fault === "dies" ? active.host.powerOff() : lan.cut(island));
         await waitUntil("the address has moved", async () => standby.isActive());
         seconds.push((performance.now() - failedAt) / 1000);
 
-        await FAULTS[fault].repair(active, lan);
-        if (fault === "dies") await waitUntil("keepalived has started", async () => standbyStates() > statesBefore);
+        await (fault === "dies" ? active.host.boot() : lan.heal(island));
         await waitUntil("one balancer has the address", () => deployment.agrees());
         const mac = JSON.parse(await deployment.activeBalancers()[0].host.run("ip -json link show eth0"))[0].address;
         const isAnnounced = async () => execFileSync("ip", ["neighbour", "show", VIRTUAL_ADDRESS]).includes(mac);
         await waitUntil("our ARP cache names the active balancer", isAnnounced, ANNOUNCEMENT_TIMEOUT);
     }
     return seconds;
+}
+
+/** Cuts off the standby once with the lower IP address, and once with the higher one. This needs no IPVS. */
+export async function standbyStaysStandby(/** @type {Lan} */ lan) {
+    const deployment = await ProxyDeployment.install(lan);
+    for (let round = 0; round < 2; round++) {
+        const { active, standby } = deployment.roles();
+        lan.cut([standby.host]);
+        await waitUntil("the standby has noticed the cut", () => standby.state() !== "BACKUP");
+        lan.heal([standby.host]);
+        await waitUntil("one balancer has the address", () => deployment.agrees());
+        assert.ok(active.isActive(), `${standby.host.name} has taken the address`);
+
+        await active.host.powerOff();
+        await waitUntil("the address has moved", () => standby.isActive());
+        await active.host.boot();
+        await waitUntil("the roles are swapped", () => deployment.agrees());
+    }
 }

@@ -57,13 +57,61 @@ export async function proxiesIgnoreArp(/** @type {Lan} */ lan) {
     assert.equal(await new Observer(`${VIRTUAL_ADDRESS}:6379`, LOGIN).query("PING"), undefined);
 }
 
-export async function unfilledPasswordStartsNothing(/** @type {Lan} */ lan) {
-    const host = await lan.add("host");
-    const values = { "node password": "{{node password}}", "this host": host.address, "cache 1": "10.0.0.1", "cache 2": "10.0.0.2", "cache 3": "10.0.0.3" };
-    host.write("/etc/redis/redis.conf", fill(template("proxy/redis.conf"), values));
-    host.write("/etc/nutcracker/nutcracker.yml", fill(template("proxy/nutcracker.yml"), values));
-    // A program that starts is stopped by `timeout`, with the exit code 124.
-    await assert.rejects(host.run("timeout 20 redis-server /etc/redis/redis.conf"), { code: 1, stderr: /requirepass/ });
-    await assert.rejects(host.run("timeout 20 nutcracker --output=/run/log"), { code: 1 });
-    assert.match(await host.run("cat /run/log"), /conf/);
+/** Twemproxy refuses an empty password too, unlike the servers of `starting.mjs`. This needs no keepalived. */
+export async function proxyStartsOnlyWithPassword(/** @type {Lan} */ lan) {
+    const host = await lan.add("proxy");
+    const text = template("proxy/nutcracker.yml");
+    const caches = { "cache 1": "10.0.0.2", "cache 2": "10.0.0.3", "cache 3": "10.0.0.4" };
+    for (const password of ["{{node password}}", '""']) {
+        host.write("/etc/nutcracker/nutcracker.yml", fill(text, { ...caches, "node password": password }));
+        await assert.rejects(host.run("timeout 10 nutcracker --output=/run/log"), { code: 1, stderr: /syntax is invalid/ });
+    }
+    host.write("/etc/nutcracker/nutcracker.yml", fill(text, caches));
+    host.start(["nutcracker", "--output=/run/log"]);
+    const stranger = new Observer(`${host.address}:6379`, {});
+    await waitUntil("the proxy asks for the password", async () => /NOAUTH/.test(await stranger.query("PING")), 20_000);
+}
+
+export async function proxyServesManyClients(/** @type {Lan} */ lan) {
+    const { proxies: [{ endpoint }] } = await ProxyDeployment.install(lan);
+    // Each observer keeps its connection open.
+    for (let client = 1; client <= 2000; client++) assert.equal(await new Observer(endpoint, LOGIN).query("PING"), "PONG", `client ${client}`);
+}
+
+/** The page sizes the servers for the largest share. The default hash gives the small set to one server. */
+export async function keysAreSpread(/** @type {Lan} */ lan) {
+    const { caches, proxies: [proxy] } = await ProxyDeployment.install(lan);
+    for (const [prefix, count, largestShare] of /** @type {const} */ ([["user:", 9000, 0.37], ["order:", 100, 0.5]])) {
+        await proxy.run(`MSET ${Array.from({ length: count }, (_, index) => `${prefix}${index} 1`).join(" ")}`);
+        const counts = await Promise.all(caches.map(async cache => (await cache.run(`KEYS ${prefix}*`)).length));
+        assert.ok(Math.max(...counts) <= count * largestShare, `the servers have ${counts.join(", ")} keys`);
+    }
+}
+
+export async function unsupportedCommandsCloseConnection(/** @type {Lan} */ lan) {
+    const { proxies: [proxy] } = await ProxyDeployment.install(lan);
+    for (const command of ["HELLO 3", "CLIENT SETINFO LIB-NAME shop", `AUTH default ${LOGIN.password}`, "SELECT 0", "MULTI", "INFO", "SCAN 0"]) {
+        const connection = new Connection(proxy.endpoint, LOGIN);
+        await connection.attempted;
+        assert.equal(await connection.send("PING"), "PONG");
+        assert.equal(await connection.send(command), undefined, command);
+    }
+}
+
+/** The proxy closes its connection after the timeout, but its kernel keeps retransmitting the request. */
+export async function timedOutWriteArrivesLate(/** @type {Lan} */ lan) {
+    const deployment = await ProxyDeployment.install(lan);
+    const { caches: [cache], proxies: [proxy] } = deployment;
+    const [key] = await deployment.tags();
+
+    lan.cut([cache.host]);
+    assert.match(String(await proxy.query(`SET ${key} old EX 600`)), /timed out/);
+    // After four retransmissions, the next one is over 3 s away, which leaves time for the second write.
+    const closedSockets = () => proxy.host.run(`ss --tcp --info state fin-wait-1 dst ${cache.host.address}`);
+    await waitUntil("the closed connection has retransmitted four times", async () => /backoff:[4-9]/.test(await closedSockets()), 20_000);
+    lan.heal([cache.host]);
+
+    await proxy.run(`SET ${key} new`);
+    await waitUntil("the old value has replaced the new one", async () => await proxy.run(`GET ${key}`) === "old", 20_000);
+    assert.ok(await proxy.run(`TTL ${key}`) > 0);
 }

@@ -12,6 +12,10 @@ import { PASSWORDS, fill, template } from "./templates.mjs";
 
 export const VIRTUAL_ADDRESS = "10.0.0.100";
 export const LOGIN = { password: PASSWORDS["node password"] };
+/** systemd's default for the soft limit of `LimitNOFILE`. */
+const SYSTEMD_FILE_LIMIT = 1024;
+/** Unlike systemd, the tests cannot exceed their own hard limit. */
+const HARD_FILE_LIMIT = Number(readFileSync("/proc/self/limits", "utf8").match(/^Max open files +\d+ +(\d+)/m)?.[1]);
 
 /** Whether this process can configure LVS, which needs root and the kernel's module IPVS. */
 export const hasIpvs = () => spawnSync("ipvsadm", ["--list", "--numeric"]).status === 0;
@@ -24,8 +28,9 @@ class Twemproxy extends Observer {
         host.write("/etc/nutcracker/nutcracker.yml", fill(template("proxy/nutcracker.yml"), values));
         const unit = fill(template("proxy/behind-lvs.conf"), values);
         const [, command] = /** @type {RegExpMatchArray} */ (unit.match(/^ExecStart=(.+)$/m));
+        const fileLimit = Math.min(Number(unit.match(/^LimitNOFILE=(\d+)$/m)?.[1] ?? SYSTEMD_FILE_LIMIT), HARD_FILE_LIMIT);
         // The default log file is not private to the host.
-        this.service = new Service(host, [...command.split(" "), "--output=/dev/stderr"], unit);
+        this.service = new Service(host, ["prlimit", `--nofile=${fileLimit}:`, ...command.split(" "), "--output=/dev/stderr"], unit);
     }
 }
 
@@ -44,6 +49,11 @@ class Balancer {
     /** Whether it has the virtual address. */
     isActive() {
         return this.host.isOn && this.#networkTable("fib_trie").includes(VIRTUAL_ADDRESS);
+    }
+
+    /** The last VRRP state in its log: `MASTER`, `BACKUP` or `FAULT`. */
+    state() {
+        return this.host.log().match(/(?<=Entering )\w+(?= STATE)/g)?.at(-1);
     }
 
     /** The number of proxies that pass its health checks. */
@@ -96,10 +106,17 @@ export class ProxyDeployment {
         return this.balancers.filter(balancer => balancer.isActive());
     }
 
+    /** The active balancer, and the standby. */
+    roles() {
+        const [active] = this.activeBalancers();
+        const [standby] = this.balancers.filter(balancer => balancer !== active);
+        return { active, standby };
+    }
+
     async agrees() {
         for (const server of [...this.caches, ...this.proxies]) if (await server.query("PING") !== "PONG") return false;
         if (this.#hasIpvs && this.balancers.some(balancer => balancer.healthyProxies() !== 2)) return false;
-        return this.activeBalancers().length === 1;
+        return this.activeBalancers().length === 1 && this.balancers.some(balancer => balancer.state() === "BACKUP");
     }
 
     /** A hash tag for each of the `caches`, found by writing through a proxy. */

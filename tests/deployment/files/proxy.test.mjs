@@ -36,7 +36,7 @@ const LVS_ROWS = {
 const SETTING_TESTS = {
     proxiesAgree: "requests to a frozen server time out, and both proxies agree afterwards",
     passwordIsRequired: "no server or proxy serves a client without the password",
-    unfilledPasswordStartsNothing: "an unfilled password starts neither a server nor a proxy",
+    timedOutWriteArrivesLate: "a write that timed out can overwrite a later one",
 };
 
 /** Runs `body` if this machine has what the deployment needs. */
@@ -93,6 +93,10 @@ describe("the shipped files of the proxies", { concurrency: 5 }, () => {
     const [[, server]] = SERVERS;
     check("the statistics port is private", server, () => runScenario(server, SETTINGS, "statisticsArePrivate"));
     check("no proxy answers ARP for the virtual address", server, () => runScenario(server, SETTINGS, "proxiesIgnoreArp"));
+    check("a proxy serves 2,000 clients", server, () => runScenario(server, SETTINGS, "proxyServesManyClients"));
+    check("similar keys are spread over the servers", server, () => runScenario(server, SETTINGS, "keysAreSpread"));
+    check("an unsupported command closes the connection", server, () => runScenario(server, SETTINGS, "unsupportedCommandsCloseConnection"));
+    check("a standby that was cut off leaves the address where it is", server, () => runScenario(server, FAILURES, "standbyStaysStandby"));
     check("the virtual address moves to the standby balancer", server, async t => {
         const seconds = await runScenario(server, FAILURES, "moveVirtualAddress");
         t.diagnostic(JSON.stringify(seconds));

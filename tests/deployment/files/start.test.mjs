@@ -17,6 +17,7 @@ const STARTS = [
         port: 26379,
     },
     node("cluster/redis.conf"),
+    node("proxy/redis.conf"),
 ];
 
 describe("a server starts only with its passwords, and then requires one", { concurrency: 4 }, () => {
@@ -31,4 +32,9 @@ describe("a server starts only with its passwords, and then requires one", { con
             });
         }
     }
+
+    test("Twemproxy: proxy/nutcracker.yml", { timeout: 120_000 }, async t => {
+        const [[, server]] = SERVERS;
+        if (canRun(t, "nutcracker")) await runScenario(server, join(import.meta.dirname, "proxy-settings.mjs"), "proxyStartsOnlyWithPassword");
+    });
 });
