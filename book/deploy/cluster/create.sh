@@ -8,7 +8,7 @@ cli() {
 
 cli --cluster create "{{host A}}:6380" "{{host B}}:6380" "{{host C}}:6380" --cluster-yes
 
-# `--cluster-replicas 1` does not know your racks, so give each replica its master by name.
+# `--cluster-replicas 1` does not know your racks, so give each replica its master explicitly.
 add_replica() {
     id=$(cli -h "$2" -p 6380 CLUSTER MYID)
     cli --cluster add-node "$1:6380" "$2:6380" --cluster-slave --cluster-master-id "$id"
