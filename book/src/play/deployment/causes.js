@@ -79,7 +79,7 @@ export const CAUSES = {
     },
     "min-replicas": {
         text: t("The master has fewer replicas left than `min-replicas-to-write`, so it refuses writes."),
-        section: "ch02-offsets.html#the-write-gate",
+        section: "ch02-wait-and-consistency.html#the-write-gate",
         symptom: "noreplicas",
     },
     "empty-master": {
