@@ -209,7 +209,7 @@ fn a_mixed_round_has_ten_questions_and_repeats_missed_ones(reader: &mut Reader) 
     reader.holds("play(true).every(question => !missed.includes(question))");
     reader.holds("anHourPasses(); play(true).every(question => missed.includes(question))");
     reader.value("part('.quiz-chapters summary').click()");
-    assert_eq!(reader.value("part('label').innerText"), "0. The wire");
+    assert_eq!(reader.value("part('label').innerText"), "0. The wire: RESP");
     reader.value("[1, 2, 4].forEach(chapter => quiz.querySelectorAll('input')[chapter].click())");
     assert_eq!(reader.value("chaptersOf(play(true))"), "5555533333");
 }
