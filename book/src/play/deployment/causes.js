@@ -51,6 +51,11 @@ export const CAUSES = {
         section: "ch10-running-it.html#which-rack-holds-what",
         symptom: "no-cluster-failover",
     },
+    "too-few-masters": {
+        text: t("A cluster with one or two masters cannot fail over, because the election needs the vote of the master that has failed. Use three masters, or Sentinel."),
+        section: "ch09-election.html#the-vote",
+        symptom: "no-cluster-failover",
+    },
     "already-down": {
         text: t("A replica or sentinel is already down, so too few are left to replace the master or to accept its writes."),
         section: "runbooks.html#dead-node",
@@ -65,13 +70,13 @@ export const CAUSES = {
         text: t("The client has a fixed address, so it does not follow the failover."),
         section: "ch05-deploying-sentinel.html#clients",
         symptom: "readonly",
-        incident: "client-does-not-follow",
+        incident: "buildkite",
     },
     "stale-slots": {
         text: t("The client does not refresh its slot table, so it keeps using the failed node."),
         section: "ch08-redirection.html#a-client-that-learns",
         symptom: "dead-node-timeouts",
-        incident: "dead-node",
+        incident: "grab",
     },
     "isolated-clients": {
         text: t("All clients are in the zone that is cut off."),
@@ -86,7 +91,7 @@ export const CAUSES = {
         text: t("The master returns empty before a failover has replaced it. Its replicas copy it, so all its data is lost."),
         section: "ch04-is-the-master-down.html#what-proves-life",
         symptom: "empty-master",
-        incident: "empty-master",
+        incident: "kubeblocks",
     },
     "split-brain": {
         text: t("Split brain: the old master acknowledges writes that the promoted replica never gets."),

@@ -38,7 +38,7 @@ fn assert_near(reader: &mut Reader, element: &str, expected: f64, tolerance: f64
 
 #[test]
 fn the_language_switch_keeps_the_paragraph_and_the_open_explanation() {
-    const EXPLANATION: &str = "document.querySelector('#resync-storm ~ details.outcome')";
+    const EXPLANATION: &str = "document.querySelector('#twilio ~ details.outcome')";
     let Some(reader) = &mut Reader::new() else { return };
     open(reader, "ch11-real-incidents.html");
     reader.value("scene(0).then(() => stepUntil(answer)).then(() => until(isInAddress))");
