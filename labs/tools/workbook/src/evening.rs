@@ -15,6 +15,9 @@ use terminal::say;
 use crate::evening_route::{CAPSTONE, TO_BREAK, has_passed_step, ids_in, is_on_route, labs};
 use crate::{checkpoint, next};
 
+/// The exercise of the book's introduction, which comes before the choice of a route.
+const FIRST_EXERCISE: ExerciseId = ExerciseId::new(1, 8);
+
 /// The position of a learner who has written nothing but exercises of the route.
 pub(crate) struct Evening {
     /// The exercise to work on. `None` once all of them pass, when [`offer_last_steps`] takes over.
@@ -39,7 +42,7 @@ impl Evening {
             for exercise in repo.exercises_and_task(lab)? {
                 let has_code = progress.done(exercise.id) || repo.is_written(lab, &exercise);
                 if !is_on_route(exercise.id) {
-                    if has_code {
+                    if has_code && exercise.id != FIRST_EXERCISE {
                         return Ok(None);
                     }
                     follows_other_core |= exercise.core;

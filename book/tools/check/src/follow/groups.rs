@@ -33,7 +33,7 @@ impl Section {
     }
 }
 
-/// The groups of the README, of all pages from Foundations to Graduation, and of the parts' details.
+/// The groups of the README, of all pages from the introduction to Graduation, and of the parts' details.
 pub fn read(workspace: &Workspace) -> Result<Vec<Section>> {
     let mut sections = of_page(workspace, README.as_ref())?;
     let readme = fs::read_to_string(workspace.root.join("README.md")).context("cannot read README.md")?;
@@ -41,7 +41,7 @@ pub fn read(workspace: &Workspace) -> Result<Vec<Section>> {
     for command in shown.map(|(command, _)| command).chain([START]) {
         ensure!(readme.contains(command), "{README}: the README does not have `{command}`");
     }
-    for pattern in ["foundations.md", "ch[0-9]*.md", "graduation.md", "*-details.md"] {
+    for pattern in ["introduction.md", "foundations.md", "ch[0-9]*.md", "graduation.md", "*-details.md"] {
         for page in crate::files(&workspace.src(), pattern) {
             sections.extend(of_page(workspace, page.strip_prefix(&workspace.root)?)?);
         }

@@ -208,6 +208,11 @@ fn commands_follow_a_learner_who_scores_something_off_the_route() {
 }
 
 #[test]
+fn the_exercise_of_the_introduction_keeps_a_learner_on_the_route() {
+    assert_says(&after(&["1.8", "2.3"]), &[], "Next  4.7 ");
+}
+
+#[test]
 fn commands_stay_in_lab_5_for_a_class_that_begins_there() {
     let copy = after(&["5.1", "5.2"]);
     assert_in_order(&workbook(&copy, &[]).1, "Next  6.5 ", "The main path: 5.5 ");
