@@ -70,8 +70,16 @@ pub fn book<B: Serialize + DeserializeOwned>(book: &mut B, src: &Path, language:
     let expanded = documents(&mut pages, src, language);
     let mut pages = pages.into_iter();
     let mut json = serde_json::to_value(&*book).expect("mdBook sends its book as JSON");
+    let mut new_names = BTreeMap::new();
     for_each_chapter(&mut json["items"], &mut |chapter| {
         let page = pages.next().expect("the same chapters are visited");
+        new_names.insert(chapter["name"].to_string(), page.name.clone());
+        // A search result begins with these names. A parent is visited before its pages.
+        for parent in chapter["parent_names"].as_array_mut().into_iter().flatten() {
+            if let Some(name) = new_names.get(&parent.to_string()) {
+                *parent = name.as_str().into();
+            }
+        }
         (chapter["name"], chapter["content"]) = (page.name.into(), page.text.into());
     });
     language.at(Path::new("SUMMARY.md"), 0);

@@ -49,6 +49,9 @@ pub struct Page {
     pub(crate) in_extras: bool,
 }
 
+/// The section with which a chapter's main line ends.
+const SUMMARY: &str = "What to remember";
+
 /// The sections that a reader may skip.
 const EXTRAS: [&str; 3] = ["Extras", "Check your understanding", "Further reading"];
 
@@ -147,9 +150,11 @@ impl Outline {
 }
 
 impl Page {
-    /// Whether this is a page below a chapter, other than that of its design task.
+    /// Whether this is a page below a chapter that is neither its design task nor the rest of its main line.
     pub fn is_hands_on(&self) -> bool {
-        self.number.is_none() && self.chapter.is_some_and(|chapter| self.path != pages::design_task(chapter))
+        let ends_main_line = self.sections.iter().any(|section| section.title == SUMMARY);
+        let is_below_chapter = |chapter| self.number.is_none() && self.path != pages::design_task(chapter);
+        self.chapter.is_some_and(is_below_chapter) && !ends_main_line
     }
 
     fn read(&mut self, text: &str, folder: &Path) {

@@ -109,8 +109,13 @@ impl TimeEstimates {
             }
             _ => {
                 let page = contents.page(page).with_context(|| format!("the book has no page `{page}`"))?;
-                let design_task = page.number.and_then(|number| contents.design_task(number));
-                return Ok(duration(rounded(core(page) + design_task.map_or(0, core)), language));
+                let minutes = match page.number {
+                    Some(number) => {
+                        contents.pages_of(number).filter(|page| !page.is_hands_on()).map(core).sum()
+                    }
+                    None => core(page),
+                };
+                return Ok(duration(rounded(minutes), language));
             }
         };
         Ok(duration((minutes + 30) / 60 * 60, language))
@@ -255,6 +260,18 @@ mod tests {
             times().head(&page(), &contents, &catalog(), "It goes on.", &English).replace('\u{a0}', " "),
             "<div class=\"chapter-head\">\n\n**About 25 min to read, 20 min to do, and 45 min more for all extras.** It goes on.\n\n</div>"
         );
+    }
+
+    #[test]
+    fn a_second_page_that_ends_the_main_line_counts_with_its_chapter() {
+        let words = "a ".repeat(200 * 10);
+        let book = [
+            crate::Document::new("3. Trees", "ch03.md", &words),
+            crate::Document::new("More", "ch03-more.md", &format!("{words}\n## What to remember")),
+        ];
+        let contents = Outline::collect(&book, "".as_ref());
+        let time = times().way("ch03.md", &contents, &catalog(), &English).unwrap();
+        assert_eq!(time, "40\u{a0}min");
     }
 
     #[test]
