@@ -138,7 +138,7 @@ Reflect.get(globalThis, "haSearch").messages = [
         texts: ["FAIL message received from … about", "Node … reported node … as not reachable"],
     },
     {
-        urls: ["ch09-election.html#two-with-one-epoch"],
+        urls: ["cluster-details.html#two-with-one-epoch"],
         texts: ["configEpoch collision with node"],
     },
     {
