@@ -47,23 +47,16 @@ fn bandwidth() -> Table {
     let mut table = Table::new(
         "Traffic of one of 20 machines, with 200 nodes",
         &[("node timeout", Unit::Number), ("15 s", Unit::BitsPerSecond), ("20 s", Unit::BitsPerSecond)],
-    )
-    .row(["often quoted".into(), 25e6.into(), "< 15 Mb/s".into()]);
+    );
     let mut row = |what: &str, bits: &dyn Fn(Size) -> f64| {
         let [short, long] = sizes.map(|size| Cell::from(bits(size)));
         table.rows.push(vec![what.into(), short, long]);
     };
-    let without = |size| traffic(Run::Bare(size, Hearsay::Ignored)).out * 8.0;
-    let whole = |size| traffic(Run::Whole(size));
-    row("out, at most (`bits_per_second`)", &|size| {
+    row("sent, upper bound", &|size| {
         TrafficModel::new(size.nodes, size.nodes / size.machines, size.timeout).bits_per_second()
     });
-    row("out, no ping saved", &without);
-    row("out and in, no ping saved", &|size| 2.0 * without(size));
-    row("out, pings saved by gossip", &|size| whole(size).out * 8.0);
-    row("out and in, pings saved", &|size| 2.0 * whole(size).out * 8.0);
-    row("within the machine, pings saved", &|size| whole(size).inside * 8.0);
-    table
+    row("sent in our simulation", &|size| traffic(Run::Whole(size)).out * 8.0);
+    table.row(["often quoted".into(), 25e6.into(), "< 15 Mb/s".into()])
 }
 
 /// The traffic of one node, by cluster size.
