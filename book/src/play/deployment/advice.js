@@ -5,7 +5,7 @@ import { ANY_BUG, BUGS } from "./bugs.js";
 import { changesFor } from "./changes.js";
 import { problem } from "./deployment.js";
 import { sameFailure } from "./failures.js";
-import { bySeverity, differences, helps, outcomeOf } from "./outcomes.js";
+import { bySeverity, cures, differences, helps, outcomeOf } from "./outcomes.js";
 import { isCost, isGain, ranked, rowsOf } from "./rows.js";
 import { playAll, playFailures, playSeeds } from "./runner.js";
 import { play } from "./runs.js";
@@ -58,9 +58,7 @@ async function asRemedy(ask, { worst }, change) {
     const failure = sameFailure(change.deployment, worst.failure);
     if (!failure || problem(change.deployment)) return null;
     const [before, outcome] = [outcomeOf(worst.runs), outcomeOf(await playSeeds(ask, failure))];
-    // A change that only saves data does not explain an outage.
-    const isRemedy = before.recovers === "yes" ? helps(before, outcome) : differences(before, outcome).recovery < 0;
-    return isRemedy ? { ...change, outcome } : null;
+    return cures(before, outcome) ? { ...change, outcome } : null;
 }
 
 /**

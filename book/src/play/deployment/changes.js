@@ -192,7 +192,7 @@ function completed(change, failure, handled) {
     const after = sameFailure(change.deployment, failure);
     if (!after || endsByItself(failure) || !obstaclesOf(failure).includes(handled[0])) return change;
     const [obstacle] = obstaclesOf(after);
-    const [next] = obstacle && !handled.includes(obstacle) ? CHANGES[obstacle](change.deployment, after) : [];
+    const [next] = obstacle && !handled.includes(obstacle) ? CHANGES[obstacle]?.(change.deployment, after) ?? [] : [];
     if (!next) return change;
     const both = { label: sentences(change.label, next.label), deployment: next.deployment, warning: sentences(change.warning, next.warning) };
     return completed(both, failure, [...handled, obstacle]);

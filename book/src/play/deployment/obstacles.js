@@ -3,6 +3,9 @@
 /** @import { Failure, Host } from "./types.js" */
 import { isEligible, majority, replicasOf, settingsOf, voters, withRole } from "./deployment.js";
 
+/** With fewer, the other masters of a cluster are no majority. */
+const MIN_MASTERS = 3;
+
 /** The masters that a failure takes away from the other hosts. */
 export const failedMasters = (/** @type {Failure} */ { hosts }) => hosts.filter(host => host.role === "master");
 
@@ -38,6 +41,7 @@ export function failoverObstacle(/** @type {Failure} */ failure) {
     const shards = failedMasters(failure).map(master => replicasOf(layout, master));
     if (!shards.length) return null;
     if (layout.kind === "replication") return "no-failover";
+    if (layout.kind === "cluster" && voters(layout).length < MIN_MASTERS) return "too-few-masters";
     if (shards.some(replicas => !replicas.length)) return "no-replica";
     if (shards.some(replicas => !survivors(failure, replicas).length)) return "same-zone";
     const votes = survivors(failure, voters(layout)).length;

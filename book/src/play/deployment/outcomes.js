@@ -77,6 +77,12 @@ export function trendOf(before, after) {
 export const helps = (before, after) => (Object.values(differences(before, after)).find(Boolean) ?? 0) < 0;
 
 /**
+ * True if a change improves what is wrong with an outcome. One that only saves data does not cure an outage.
+ * @type {(before: Outcome, after: Outcome) => boolean}
+ */
+export const cures = (before, after) => before.recovers === "yes" ? helps(before, after) : differences(before, after).recovery < 0;
+
+/**
  * Sorts the worst outcome first. Lost data cannot be repaired, so a large loss ranks above an outage that an operator
  * can end. The loss of a few seconds of writes ranks below it.
  * @type {(one: Outcome, other: Outcome) => number}

@@ -58,7 +58,11 @@ export const testable = (/** @type {State} */ state) => isUnread(state) ? null :
  * @param {boolean} isReplacement The reader has overwritten the whole text, instead of editing it.
  * @returns {State}
  */
-export const withText = (state, text, isReplacement) => ({ ...state, text, isEditing: state.isEditing && !isReplacement });
+export function withText(state, text, isReplacement) {
+    // A table goes with the text that it is about. The pastes stay, because the reader may be making room for the next one.
+    const isEmptied = text.trim() === "" && state.readText.trim() !== "";
+    return { ...state, text, isEditing: state.isEditing && !isReplacement, reports: isEmptied ? [] : state.reports };
+}
 
 /**
  * Reads the text area. The parameter names the only fields that the next state depends on.

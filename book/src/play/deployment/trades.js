@@ -3,6 +3,7 @@
 /** @import { Advice, RealNames, Row } from "./types.js" */
 import { sentences, t } from "../language.js";
 import { changesFor } from "./changes.js";
+import { cures } from "./outcomes.js";
 import { ranked } from "./rows.js";
 import { COLUMNS, consequence, label, values } from "./words.js";
 
@@ -13,12 +14,18 @@ export const adviceOf = (/** @type {Row[]} */ rows) => [...new Set(ranked(rows).
 export const adviceName = (rows, advice) => t("Change {number}" /* A numbered piece of advice. */, { number: adviceOf(rows).indexOf(advice) + 1 });
 
 /**
- * True if a change lists a failure of this row among its gains. The gains are rows of another table, which folds differently.
+ * The gains of a change that have a failure of this row. They are rows of another table, which folds differently.
+ * @type {(advice: Advice, row: Row) => Row[]}
+ */
+function gainsFor({ gains }, { failures }) {
+    return gains.filter(gain => gain.failures.some(({ id }) => failures.some(failure => failure.id === id)));
+}
+
+/**
+ * True if a change cures a failure of this row. A gain in another column is not enough.
  * @type {(advice: Advice, row: Row) => boolean}
  */
-export function helpsRow({ gains }, { failures }) {
-    return gains.flatMap(gain => gain.failures).some(({ id }) => failures.some(failure => failure.id === id));
-}
+export const helpsRow = (advice, row) => gainsFor(advice, row).some(({ before, outcome }) => before && cures(before, outcome));
 
 /**
  * What a row says about the changes below the table, or `null`. It is derived from their gains, so it cannot
@@ -31,7 +38,8 @@ export function referenceOf(rows, row) {
     if (advice) return { text: t("{change} helps here.", { change: adviceName(rows, advice) }), advice };
     const isComplete = ranked(rows).every(other => other.advice !== undefined);
     const hasTried = changesFor(row.worst.failure, row.cause ?? "unknown").length > 0;
-    return isComplete && hasTried ? { text: t("None of the changes that this page knows has helped.") } : null;
+    const hasGain = adviceOf(rows).some(other => gainsFor(other, row).length > 0);
+    return isComplete && hasTried && !hasGain ? { text: t("None of the changes that this page knows has helped.") } : null;
 }
 
 /**

@@ -14,8 +14,8 @@ import { toMarkdown } from "../../../../src/play/deployment/markdown.js";
 import { failoverObstacle } from "../../../../src/play/deployment/obstacles.js";
 import { cleanWithinLimit, readFiles } from "../../../../src/play/deployment/paste.js";
 import { stepsFor } from "../../../../src/play/deployment/steps.js";
-import { adviceOf, sidesOf } from "../../../../src/play/deployment/trades.js";
-import { cells } from "../../../../src/play/deployment/words.js";
+import { adviceOf, referenceOf, sidesOf } from "../../../../src/play/deployment/trades.js";
+import { causeText, cells } from "../../../../src/play/deployment/words.js";
 import { ask, diagnosisOf, preset, reportOf, rowOf } from "./helpers.mjs";
 
 const text = path => readFileSync(new URL(path, import.meta.url), "utf8");
@@ -130,6 +130,24 @@ test("any number of sentinels is spread so that a majority survives the loss of 
 test("a change that helps several rows is shown once", async () => {
     const markdown = toMarkdown(await reportOf(preset("replica"), ["crash redis-1", "freeze redis-1"]));
     assert.deepEqual([/Add three sentinels/g, /Change 1 helps here/g].map(pattern => markdown.match(pattern)?.length), [1, 2]);
+});
+
+test("a cluster with one or two masters is told to use three, and no change is named under its outages", async () => {
+    let deployment = preset("cluster");
+    for (const master of withRole(deployment, "master").slice(1)) {
+        deployment = withoutHost(deployment, master);
+        const { explained: [crash], rows } = await reportOf(deployment, ["crash redis-1", "power redis-1"]);
+        assert.match(causeText(crash), /Use three masters, or Sentinel/);
+        assert.equal(referenceOf(rows, crash), null);
+    }
+});
+
+test("a change that only saves data is not named under an outage", async () => {
+    const row = await rowOf(preset("replica"), "crash redis-1");
+    const before = { ...row.outcome, loss: { min: 60_000, max: 60_000 } };
+    const other = { ...row, advice: { gains: [{ ...row, before }] } };
+    const outage = { ...row, cause: "no-failover", advice: null };
+    assert.equal(referenceOf([other, outage], outage), null);
 });
 
 test("a later restart has the saved data among its gains, and only the downtime among its costs", async () => {

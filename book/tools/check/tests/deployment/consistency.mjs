@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 
 import { toMarkdown } from "../../../../src/play/deployment/markdown.js";
-import { bySeverity } from "../../../../src/play/deployment/outcomes.js";
+import { bySeverity, cures } from "../../../../src/play/deployment/outcomes.js";
 import { adviceOf } from "../../../../src/play/deployment/trades.js";
 import { label } from "../../../../src/play/deployment/words.js";
 
@@ -20,9 +20,10 @@ export function assertConsistent(report) {
         const isMilder = worst.every(listed => bySeverity(listed.outcome, row.outcome) < 0);
         assert.ok(worst.includes(row) || isMilder, fails("is as bad as one of the worst findings"));
 
-        const helping = changes.filter(({ gains }) => idsOf(gains).some(id => idsOf([row]).includes(id)));
+        const cured = gains => gains.filter(({ before, outcome }) => cures(before, outcome));
+        const helping = changes.filter(({ gains }) => idsOf(cured(gains)).some(id => idsOf([row]).includes(id)));
         const [, number] = /Change (\d+) helps here/.exec(lineOf(/^- /, row)) ?? [];
-        if (number) assert.ok(helping.includes(changes[number - 1]), fails(`is not among the gains of change ${number}`));
-        else assert.equal(helping.length, 0, fails("is among the gains of a change, but refers to none"));
+        if (number) assert.ok(helping.includes(changes[number - 1]), fails(`is not cured by change ${number}`));
+        else assert.equal(helping.length, 0, fails("is cured by a change, but refers to none"));
     }
 }

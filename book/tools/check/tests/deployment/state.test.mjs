@@ -94,3 +94,10 @@ test("hosts that the reader enters get the pasted settings", async () => {
     const state = withEdit(await paste(INITIAL, "appendonly yes"), deployment => withHost(deployment, { role: "master", zone: 1 }));
     assert.deepEqual([hostsOf(state), settingsOf(state), problem(testable(state))], [["redis-1, zone 1"], { appendonly: "yes" }, null]);
 });
+
+test("emptying the box removes the table of its text, but not that of an example", async () => {
+    const tested = state => withReport(state, { deployment: state.deployment, results: [], rows: [] });
+    const emptied = withText(tested(await paste(INITIAL, WITH_HOSTS[0])), "", true);
+    assert.deepEqual([emptied.reports.length, emptied.pastes.length], [0, 1]);
+    assert.equal(withText(withText(tested(INITIAL), "not read", false), "", true).reports.length, 1);
+});
