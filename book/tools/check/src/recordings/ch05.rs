@@ -39,12 +39,10 @@ fn losses() -> Table {
     let mut table = Table::new(
         "Orders lost by a partition",
         &[
-            ("cable broken for", Unit::Millis),
+            ("length of the partition", Unit::Millis),
             ("lost, no gate", Unit::Number),
             ("lost, max-lag 10", Unit::Number),
-            ("last OK after", Unit::Millis),
             ("lost, max-lag 2", Unit::Number),
-            ("last OK after", Unit::Millis),
             ("lost, max-lag 2, a replica on its side", Unit::Number),
         ],
     );
@@ -56,15 +54,7 @@ fn losses() -> Table {
         };
         let [none, ten, two] = [None, Some(10), Some(2)].map(|gate| run(gate, false));
         let beside = run(Some(2), true);
-        let numbers = [
-            lasts.0,
-            none.lost as u64,
-            ten.lost as u64,
-            ten.last_ok.0,
-            two.lost as u64,
-            two.last_ok.0,
-            beside.lost as u64,
-        ];
+        let numbers = [lasts.0, none.lost as u64, ten.lost as u64, two.lost as u64, beside.lost as u64];
         table = table.row(numbers.map(Cell::from));
     }
     table
@@ -79,7 +69,7 @@ fn quorums() -> Table {
             ("votes needed", Unit::Number),
             ("failures tolerated", Unit::Number),
             ("votes, quorum n − 1", Unit::Number),
-            ("failures tolerated", Unit::Number),
+            ("failures tolerated, quorum n − 1", Unit::Number),
         ],
     );
     for known in 1..=7_usize {
