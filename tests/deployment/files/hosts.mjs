@@ -22,7 +22,13 @@ export class Lan {
     constructor(/** @type {string} */ folder) {
         if (Object.keys(networkInterfaces()).length) throw new Error("A trial needs a new network namespace.");
         this.#folder = folder;
-        ip(["link set lo up", "link add name lan up type bridge", "link add name island up type bridge", "address add 10.0.0.254/24 dev lan"]);
+        ip([
+            "link set lo up",
+            // Otherwise the bridge takes the lowest MAC address of its ports. When that changes, Linux empties our ARP cache.
+            "link add name lan address 02:00:00:00:00:fe up type bridge",
+            "link add name island up type bridge",
+            "address add 10.0.0.254/24 dev lan",
+        ]);
     }
 
     /** Boots a host at the next free address. */
