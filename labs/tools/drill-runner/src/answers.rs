@@ -8,7 +8,8 @@
 mod lab_tests;
 pub(crate) mod verdict;
 
-use anyhow::{Result, bail, ensure};
+use anyhow::{Result, ensure};
+use colored::Colorize;
 use lessons::exercise_id::ExerciseId;
 use lessons::labs::Lab;
 use node_control::{
@@ -78,21 +79,19 @@ pub(crate) fn run(repo: &Repo, scope: Scope, mut schedules: Vec<Schedule>, optio
     if let (true, Scope::Lab(lab)) = (passes, scope) {
         repo.record_drill(repo.lab(lab)?)?;
     }
+    match scope {
+        // The verdict has ended with the command that scores the failing exercises.
+        _ if !failing.is_empty() => {}
+        _ if !passes => say!("  {}  Fix the cause above, and run the drill again.", "Next".bold()),
+        Scope::Lab(lab) => repo.print_next_step(lab),
+        // What follows `drill all` depends on the learner's route, which only the caller knows.
+        Scope::All | Scope::Program(_) => {}
+    }
     Ok(passes)
 }
 
-/// Gives the schedules their ports. Removes crashed nodes, and those left over from this drill's last run.
+/// Removes the earlier nodes, and gives the schedules their ports.
 fn choose_ports(repo: &Repo, schedules: &mut [Schedule], requested: Option<u16>) -> Result<()> {
-    if let Some(running) = running_plan(repo) {
-        let healed = Plan { partition: Vec::new(), ..running };
-        // The last run may have moved to other ports, or found no usable Redis.
-        let port = requested.unwrap_or(healed.port);
-        let is_last_run =
-            |plan: &Plan| Plan { port, redis_node: healed.redis_node, ..plan.clone() } == healed;
-        if !schedules.iter().any(|schedule| is_last_run(&schedule.plan)) {
-            bail!("{} is running. Stop it first: cargo workbook cluster down", healed.describe());
-        }
-    }
     let port = make_room(repo, requested, |port| {
         schedules.iter().flat_map(|schedule| Plan { port, ..schedule.plan.clone() }.nodes()).collect()
     })?;

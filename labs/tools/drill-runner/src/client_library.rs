@@ -63,7 +63,7 @@ pub(crate) fn run(repo: &Repo, client: &Options, options: &Common) -> Result<boo
     ensure!(!options.keep && !options.reference, "`drill client` has neither --keep nor --reference");
     let shape = shape.unwrap_or(Shape::Sentinel);
     let faults = fault::select(faults, shape)?;
-    let port = scenario::choose_port(repo, options.port, |port| deployment::listeners(shape, port))?;
+    let port = node_control::make_room(repo, options.port, |port| deployment::listeners(shape, port))?;
     let server = choose_server(repo, options.server.as_deref(), &deployment::listeners(shape, port))?;
     let directory = env::current_dir().context("cannot read the current directory")?;
 

@@ -32,7 +32,7 @@ pub(crate) fn run(repo: &Repo, selected: &[Program], options: &Common) -> Result
     );
     // The ports of a cluster include those of the other two scenarios.
     let cluster = |port| Plan { shape: Shape::Cluster, port, ..Plan::default() }.nodes();
-    let port = scenario::choose_port(repo, options.port, cluster)?;
+    let port = node_control::make_room(repo, options.port, cluster)?;
 
     let finished = if options.reference { selected.to_vec() } else { finished(repo, selected)? };
     if finished.is_empty() {
@@ -59,7 +59,11 @@ pub(crate) fn run(repo: &Repo, selected: &[Program], options: &Common) -> Result
         return Ok(false);
     }
     say!("\n  Logs: {}\n", nodes_folder(repo).display());
-    Ok(passed == finished.len())
+    let passes = passed == finished.len();
+    if passes && !options.reference {
+        repo.print_next_step(LAB);
+    }
+    Ok(passes)
 }
 
 /// The programs that pass the lab's tests. Prints why the others are skipped.

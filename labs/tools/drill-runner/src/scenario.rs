@@ -14,7 +14,7 @@ use anyhow::{Context, Error, Result, anyhow, bail, ensure};
 use colored::Colorize;
 use core_types::Frame;
 use log_reader::program_log_tail;
-use node_control::{Lifetime, Node, Plan, Servers, Shape, make_room, nodes_folder, running_plan};
+use node_control::{Lifetime, Node, Plan, Servers, Shape, nodes_folder};
 use repository::Repo;
 use supervisor::client::{Reply, info, local};
 use terminal::say;
@@ -24,22 +24,6 @@ use self::program::Running;
 pub(crate) use self::request::ask;
 use crate::narration::{self, announce};
 use crate::testbed::{LIMIT, Problem, Testbed, health};
-
-/// Like [`make_room`], but fails if other nodes are running.
-pub(crate) fn choose_port(
-    repo: &Repo,
-    requested: Option<u16>,
-    nodes_at: impl Fn(u16) -> Vec<Node>,
-) -> Result<u16> {
-    if let Some(running) = running_plan(repo) {
-        bail!(
-            "{} is running. If it belongs to another drill, wait for that to finish. Otherwise stop it first: \
-             cargo workbook cluster down",
-            running.describe()
-        );
-    }
-    make_room(repo, requested, nodes_at)
-}
 
 /// The real nodes of a scenario, not yet started.
 pub(crate) fn testbed<'a>(repo: &'a Repo, shape: Shape, server: &'a Path, port: u16) -> Testbed<'a> {

@@ -9,6 +9,7 @@ use std::fmt::Display;
 use std::fs;
 use std::path::Path;
 
+use crate::region;
 use crate::report::{HISTORY, Report, State};
 
 /// The file with the learner's progress, relative to the repository root.
@@ -82,6 +83,11 @@ impl FinishedSteps {
                 self.0.remove(id);
             }
         }
+    }
+
+    /// The IDs of the finished exercises and design tasks.
+    pub fn exercises(&self) -> impl Iterator<Item = &str> {
+        self.0.iter().map(String::as_str).filter(|step| region::is_id(step))
     }
 
     /// Whether the step with this ID or key is finished.

@@ -1,4 +1,4 @@
-//! The order of the main path: a lab's core exercises, its design task, its drill, its riddle, and then the
+//! The order of the main path: a lab's core exercises, its drill, its riddle, its design task, and then the
 //! next chapter. The score and `cargo workbook` both take the next step from here, so that they agree.
 //!
 //! The steps belong to the lab that was scored last. So a learner skips the rest of a lab by scoring a later
@@ -19,6 +19,9 @@ const SERVER_TASK: &str = "9.11";
 
 /// The hands-on page that runs the answer to [`SERVER_TASK`].
 const SERVER_PAGE: &str = "ch09-run-your-design.html";
+
+/// The exercises of "In one evening". Its readers follow another order, which only `cargo workbook` knows.
+pub const EVENING_EXERCISES: [&str; 5] = ["2.3", "4.7", "5.1", "5.2", "6.5"];
 
 /// What is known about an exercise that the learner could work on.
 #[derive(Clone, Copy)]
@@ -68,6 +71,8 @@ pub struct AfterCore {
     can_run_design: bool,
     /// What the drill runs, unless the lab has no drill or it has passed.
     drill: Option<&'static str>,
+    /// Whether the learner has gone on to the riddle without the drill, which is then only mentioned.
+    has_skipped_drill: bool,
     /// Whether the chapter has a riddle that the learner has neither solved nor skipped.
     has_riddle: bool,
     /// Whether to mention [`RIDDLE_AFTER_BUGS`]. It is never the next step, because the learner may have
@@ -85,6 +90,58 @@ pub struct Line {
     pub text: String,
     /// Whether a screen that already has a verdict can do without this line.
     pub is_detail: bool,
+}
+
+impl Line {
+    fn new(label: &'static str, text: String) -> Line {
+        Line { label, text, is_detail: false }
+    }
+
+    fn detail(label: &'static str, text: String) -> Line {
+        Line { label, text, is_detail: true }
+    }
+}
+
+/// What follows a step that has passed in this lab: a score of some exercises, a drill or a riddle. The first
+/// line has the label `Next`. `show_path` is as in [`AfterCore::lines`].
+pub fn after_step(
+    root: &Path,
+    catalog: &Catalog,
+    finished: &FinishedSteps,
+    show_path: impl Fn(&str) -> String,
+) -> Vec<Line> {
+    let book = BookAddress::find(root);
+    let open_core = catalog.exercises.iter().find(|one| one.core && !finished.contains(&one.id));
+    // One whole program is enough to pass its lab.
+    let Some(exercise) = open_core.filter(|_| !catalog.programs) else {
+        return AfterCore::find(root, catalog, finished).lines(&book, show_path);
+    };
+
+    let has_only_evening = finished.exercises().all(|id| EVENING_EXERCISES.contains(&id));
+    if has_only_evening && finished.exercises().next().is_some() {
+        return vec![Line::new(
+            "Next",
+            "cargo workbook  (where to go on, also in \"In one evening\")".into(),
+        )];
+    }
+    let mut lines = vec![Line::new("Next", format!("{} {}", exercise.id, exercise.title))];
+    lines.extend(instructions(catalog.lab, exercise, &book, show_path));
+    lines
+}
+
+/// The lines that say how to work on an exercise or a design task.
+pub fn instructions(
+    lab: u32,
+    Exercise { id, file, chapter, .. }: &Exercise,
+    book: &BookAddress,
+    show_path: impl Fn(&str) -> String,
+) -> [Line; 4] {
+    [
+        Line::detail("Open", show_path(file)),
+        Line::detail("Read", book.url(chapter)),
+        Line::new("Score", format!("cargo test -p lab-{lab} -- {id}")),
+        Line::detail("Hint", format!("cargo workbook hint {id}")),
+    ]
 }
 
 impl AfterCore {
@@ -108,6 +165,7 @@ impl AfterCore {
             can_run_design: catalog.task.as_ref().is_some_and(|task| task.id == SERVER_TASK)
                 && finished.contains(SERVER_TASK),
             drill,
+            has_skipped_drill: drill.is_some() && finished.contains(&riddle_key(lab)),
             has_riddle: catalog.riddle && !finished.contains(&riddle_key(lab)),
             mentions_earlier_riddle: has_bugs && !finished.contains(&riddle_key(RIDDLE_AFTER_BUGS)),
             chapter: next_chapter(root, catalog, finished),
@@ -117,76 +175,68 @@ impl AfterCore {
     /// The steps in their order. The first line has the label `Next`. `show_path` converts a path from the
     /// repository root into one from the learner's current folder.
     pub fn lines(&self, book: &BookAddress, show_path: impl Fn(&str) -> String) -> Vec<Line> {
-        let line = |label, text| Line { label, text, is_detail: false };
-        let detail = |label, text| Line { label, text, is_detail: true };
         let riddle = |chapter| format!("cargo workbook riddle {chapter}  (find a bug in running nodes)");
         let (lab, mut lines) = (self.lab, Vec::new());
+        let drill = self.drill.map(|what| format!("cargo workbook drill {lab}  ({what})"));
+        let (skipped_drill, due_drill) = if self.has_skipped_drill { (drill, None) } else { (None, drill) };
 
-        if let Some(Exercise { id, title, file, chapter, .. }) = &self.design {
-            lines.extend([
-                line("Next", format!("{id} {title}, the design task")),
-                detail("Open", show_path(file)),
-                detail("Read", book.url(chapter)),
-                line("Score", format!("cargo test -p lab-{lab} -- {id}")),
-                detail("Hint", format!("cargo workbook hint {id}")),
-            ]);
-        }
-        if self.is_server_page_next() {
-            lines.extend([
-                line("Next", format!("Run your design  (buy tickets from your {SERVER_TASK})")),
-                line("Read", book.url(SERVER_PAGE)),
-            ]);
-        }
-        if let Some(what) = self.drill {
-            lines.push(line("Then", format!("cargo workbook drill {lab}  ({what})")));
-        }
+        lines.extend(due_drill.map(|drill| Line::new("Then", drill)));
         if self.has_riddle {
-            lines.push(line("Then", riddle(lab)));
+            lines.push(Line::new("Then", riddle(lab)));
+        }
+        if let Some(task) = &self.design {
+            let is_next = lines.is_empty();
+            lines.push(Line::new("Then", format!("{} {}, the design task", task.id, task.title)));
+            if is_next {
+                lines.extend(instructions(lab, task, book, show_path));
+            } else {
+                lines.push(Line::detail("Read", book.url(&task.chapter)));
+            }
+        }
+        // Nothing records that a page was read, so this step stays until the learner scores another lab.
+        if self.can_run_design {
+            lines.extend([
+                Line::new("Then", format!("Run your design  (buy tickets from your {SERVER_TASK})")),
+                Line::new("Read", book.url(SERVER_PAGE)),
+            ]);
         }
 
         let (name, page) = match &self.chapter {
             Some(Catalog { lab, title, exercises, .. }) => {
-                // An extra's section may be on another page than the chapter's own.
+                // Extras and later core exercises may be on other pages than the chapter's first.
                 let first = exercises.iter().find(|exercise| exercise.core).or(exercises.first());
                 let section = first.map_or("", |exercise| &exercise.chapter);
                 (format!("Chapter {lab}: {title}"), section.split('#').next().unwrap_or_default())
             }
             None => ("Graduation".into(), "graduation.html"),
         };
-        lines.extend([line("Then", name), line("Read", book.url(page))]);
+        lines.extend([Line::new("Then", name), Line::new("Read", book.url(page))]);
 
-        lines.extend(self.way_to_skip().map(|command| line("Or skip", command)));
-        if self.can_run_design && !self.is_server_page_next() {
-            lines.push(line("Also", format!("Run your design: {}", book.url(SERVER_PAGE))));
-        }
+        lines.extend(self.way_to_skip().map(|command| Line::new("Or skip", command)));
+        lines.extend(skipped_drill.map(|drill| Line::new("Also", drill)));
         if self.mentions_earlier_riddle {
-            lines.push(line("Also", riddle(RIDDLE_AFTER_BUGS)));
+            lines.push(Line::new("Also", riddle(RIDDLE_AFTER_BUGS)));
         }
 
         lines[0].label = "Next";
         lines
     }
 
-    /// Nothing records that a page was read, so [`SERVER_PAGE`] stays the next step only until the step after
-    /// it, the drill, has passed.
-    fn is_server_page_next(&self) -> bool {
-        self.can_run_design && self.drill.is_some()
-    }
-
     /// The command that skips the next step, if that step is optional.
     fn way_to_skip(&self) -> Option<String> {
-        let go_on = match &self.chapter {
+        let next_lab = match &self.chapter {
             Some(chapter) => format!("cargo test -p lab-{}", chapter.lab),
             None => "cargo workbook drill all".into(),
         };
-        if self.design.is_some() {
-            Some(format!("{go_on}  (nothing later needs the design task)"))
-        } else if self.is_server_page_next() {
-            Some(format!("{go_on}  (nothing later needs the page or the drill)"))
-        } else if self.drill.is_some() {
-            self.chapter.is_some().then(|| format!("{go_on}  (nothing later needs the drill)"))
+        if self.drill.is_some() && !self.has_skipped_drill {
+            let steps = if self.has_riddle || self.design.is_some() { "these steps" } else { "the drill" };
+            self.chapter.is_some().then(|| format!("{next_lab}  (nothing later needs {steps})"))
+        } else if self.has_riddle {
+            Some(format!("cargo workbook riddle {} --skip", self.lab))
+        } else if self.design.is_some() {
+            Some(format!("{next_lab}  (nothing later needs the design task)"))
         } else {
-            self.has_riddle.then(|| format!("cargo workbook riddle {} --skip", self.lab))
+            self.can_run_design.then(|| format!("{next_lab}  (nothing later needs the page)"))
         }
     }
 }

@@ -19,7 +19,7 @@ use supervisor::client::{info, local};
 use supervisor::release::Release;
 use supervisor::wait::wait_until;
 
-use crate::discovery::pid_files::{orphans, pid_path, running, write_pid_file};
+use crate::discovery::pid_files::{orphans, pid_path, running, running_plan, write_pid_file};
 use crate::folders::{log_path, nodes_folder};
 use crate::logs::action_log;
 use crate::output::try_say;
@@ -27,7 +27,7 @@ use crate::process::{self, Candidate};
 use crate::programs::{Programs, mine};
 use crate::topology::{FIRST_PORT, Node, Plan, watchers_and_data};
 use crate::wait::{EXIT_LIMIT, START_LIMIT};
-use crate::{client, ports};
+use crate::{client, locks, ports};
 
 /// The command that starts a node, with its own log and working directory.
 pub(crate) fn command(repo: &Repo, program: &Path, node: &Node) -> Result<Command> {
@@ -147,7 +147,11 @@ pub(crate) fn down(repo: &Repo) -> Result<usize> {
 }
 
 /// Like `cluster down`, for a command that is about to replace the earlier nodes. Does nothing without any.
+/// The caller holds [`locks::nodes`].
 pub(crate) fn remove_earlier_nodes(repo: &Repo) -> Result<()> {
+    if let Some(running) = running_plan(repo) {
+        try_say(&format!("  Stopping {}, to make room for new nodes.", running.describe()));
+    }
     if Plan::load(repo).is_some() || !orphans(repo).is_empty() {
         down(repo)?;
     }
@@ -226,6 +230,7 @@ pub(crate) fn crash(repo: &Repo, node: &Node, pid: u32) -> Result<()> {
 /// Removes the earlier nodes, and returns the first port of their successors: the `requested` one, or else
 /// the usual or a spare one. `nodes_at` returns the nodes that begin at a port.
 pub fn make_room(repo: &Repo, requested: Option<u16>, nodes_at: impl Fn(u16) -> Vec<Node>) -> Result<u16> {
+    let _lock = locks::nodes(repo)?;
     remove_earlier_nodes(repo)?;
     ports::choose(repo, requested, FIRST_PORT, nodes_at)
 }

@@ -7,7 +7,7 @@ use std::fs::{self, File, TryLockError};
 use std::path::Path;
 use std::time::Duration;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use repository::Repo;
 use supervisor::wait::wait_until;
 
@@ -32,9 +32,10 @@ pub(crate) fn build(repo: &Repo) -> Result<File> {
     Ok(acquire(open(&repo.path("target"), "programs.lock")?, "building the nodes"))
 }
 
-/// Held for a whole drill, also while it has no nodes.
+/// Held for a whole drill, also while it has no nodes. Fails if another drill is running.
 pub fn drill(repo: &Repo) -> Result<File> {
     let _nodes = nodes(repo)?;
+    require_no_drill(repo)?;
     let file = open(&nodes_folder(repo), DRILL)?;
     let _ = file.lock_shared();
     Ok(file)
@@ -43,6 +44,15 @@ pub fn drill(repo: &Repo) -> Result<File> {
 /// The answer stays false for as long as the caller holds [`nodes`].
 pub(crate) fn is_drill_running(repo: &Repo) -> bool {
     open(&nodes_folder(repo), DRILL).is_ok_and(|file| !try_acquire(&file))
+}
+
+/// Keeps a command from replacing the nodes of a drill. The caller holds [`nodes`].
+pub(crate) fn require_no_drill(repo: &Repo) -> Result<()> {
+    ensure!(
+        !is_drill_running(repo),
+        "a drill is running, so nothing was stopped. Wait until it ends, or press Ctrl-C in its terminal"
+    );
+    Ok(())
 }
 
 fn open(folder: &Path, name: &str) -> Result<File> {

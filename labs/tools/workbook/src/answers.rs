@@ -1,12 +1,15 @@
 //! `reset`, `solution` and `diff`: the commands that compare or replace the learner's answers.
 
+use std::fs;
 use std::io::{self, BufRead, Write};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, bail, ensure};
 use colored::Colorize;
 use diffy::{DiffOptions, Line};
+use formats::finished_steps::PROGRESS;
 use formats::region::{self, Region};
+use formats::report::HISTORY;
 use formats::{files, scanner, seals};
 use lessons::exercise_id::ExerciseId;
 use lessons::labs::Lab;
@@ -21,8 +24,7 @@ use crate::score::score_unscored;
 pub(crate) fn reset(repo: &Repo, name: LabName, yes: bool) -> Result<()> {
     if name.id().is_none() {
         let lab = repo.lab(name.lab)?;
-        let files = repo.generated_files(lab)?;
-        let sources = files.into_iter().filter(|(path, _)| path.starts_with(lab.lab.join("src"))).collect();
+        let sources = starter_sources(repo, lab)?;
         let ids = repo.exercises(lab)?.into_iter().map(|exercise| exercise.id).collect();
         return restore_starter(repo, &format!("lab {name}"), lab, ids, sources, yes);
     }
@@ -43,6 +45,68 @@ pub(crate) fn reset(repo: &Repo, name: LabName, yes: bool) -> Result<()> {
     restore_starter(repo, what, &lab, vec![id], vec![(path, text)], yes)
 }
 
+/// Begins the course again: resets all labs, and forgets all results, hints and checkpoints.
+pub(crate) fn reset_course(repo: &Repo, yes: bool) -> Result<()> {
+    let mut changed = Vec::new();
+    for lab in &repo.labs {
+        mention_own_commands(repo, lab, &Vec::from_iter(repo.exercises(lab)?.iter().map(|one| one.id)));
+        changed.extend(starter_sources(repo, lab)?);
+    }
+    changed.retain(|(path, text)| !has_text(&repo.path(path), text));
+    for (path, _) in &changed {
+        say!("  {}", repository::here().show(path));
+    }
+    if !yes && !confirm("Reset all labs and your progress? Both will be backed up. [y/N] ")? {
+        say!("  Nothing was changed.");
+        return Ok(());
+    }
+
+    // Save the results of any `cargo test` runs since the last command, so that the backup has them.
+    Progress::edit(repo, |_| ())?;
+    let progress = PathBuf::from(PROGRESS);
+    let backup = repo.back_up(changed.iter().map(|(path, _)| path).chain([&progress]))?;
+    say!("  Your code and your progress are backed up in {}", repository::here().show(backup));
+    for (path, text) in &changed {
+        files::write(&repo.path(path), text)?;
+    }
+    remove(&repo.path(HISTORY))?;
+    remove(&repo.path(progress))?;
+    for lab in &repo.labs {
+        // A checkpoint only points to a backup, which stays.
+        repo.exercises_and_task(lab)?.iter().try_for_each(|one| remove(&repo.checkpoint(one.id)))?;
+    }
+    say!(
+        "  Reset all labs. The book keeps its own quiz results: to delete them, clear its site data in your browser."
+    );
+    say!("\n  {}  cargo workbook", "Next".bold());
+    Ok(())
+}
+
+/// Deletes a file or a folder, if it exists.
+fn remove(path: &Path) -> Result<()> {
+    let result = if path.is_dir() { fs::remove_dir_all(path) } else { fs::remove_file(path) };
+    match result {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+        result => result.with_context(|| format!("cannot delete {}", path.display())),
+    }
+}
+
+/// The path and the starter's text of each source file of a lab.
+fn starter_sources(repo: &Repo, lab: &Lab) -> Result<Vec<(PathBuf, String)>> {
+    let files = repo.generated_files(lab)?;
+    Ok(files.into_iter().filter(|(path, _)| path.starts_with(lab.lab.join("src"))).collect())
+}
+
+/// A reset leaves a whole program in another language as it is, so this says how to set it aside.
+fn mention_own_commands(repo: &Repo, lab: &Lab, ids: &[ExerciseId]) {
+    for program in ids.iter().filter_map(|id| Program::of(&id.to_string())) {
+        if let Ok(Some(_)) = program.command(&repo.path(&lab.lab)) {
+            let (Program { id, name, .. }, file) = (program, repository::here().show(lab.lab.join(COMMANDS)));
+            say!("  {id} counts as started until you remove the line for `{name}` from {file}.");
+        }
+    }
+}
+
 fn missing_marker(path: &Path, id: ExerciseId) -> String {
     let (file, lab) = (files::slashes(path), id.lab);
     format!(
@@ -59,12 +123,7 @@ fn restore_starter(
     files: Vec<(PathBuf, String)>,
     yes: bool,
 ) -> Result<()> {
-    for program in ids.iter().filter_map(|id| Program::of(&id.to_string())) {
-        if let Ok(Some(_)) = program.command(&repo.path(&lab.lab)) {
-            let (Program { id, name, .. }, file) = (program, repository::here().show(lab.lab.join(COMMANDS)));
-            say!("  {id} counts as started until you remove the line for `{name}` from {file}.");
-        }
-    }
+    mention_own_commands(repo, lab, &ids);
     let changed: Vec<_> =
         files.into_iter().filter(|(path, text)| !has_text(&repo.path(path), text)).collect();
     if changed.is_empty() {
@@ -90,7 +149,7 @@ fn restore_starter(
         }
         progress.current_lab = Some(lab.id);
         // Discard the last score, which no longer applies.
-        let _ = std::fs::remove_file(repo.last_score(lab));
+        let _ = fs::remove_file(repo.last_score(lab));
     })?;
     repo.edit_history(lab, |history| {
         history.digests.retain(|id, _| !ids.contains(&ExerciseId::of(id)));
@@ -240,8 +299,6 @@ pub(crate) fn line_diff(old: &str, new: &str) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
-    use std::fs;
-
     use repository::fixture::small_workbook;
 
     use super::*;
@@ -267,6 +324,25 @@ mod tests {
         reset(&repo, name("0"), true).unwrap();
         assert!(files::read(&file).unwrap().contains("are yours; the rest is given"));
         assert!(repo.path("progress-backup/002").is_dir());
+    }
+
+    #[test]
+    fn resetting_the_course_backs_up_the_answers_and_the_progress() {
+        let (_folder, repo) = small_workbook();
+        let (file, checkpoint) = ("labs/lab-0-wire/src/lib.rs", repo.checkpoint(ExerciseId::of("0.1")));
+        let answer = files::read(&repo.path(file)).unwrap();
+        repo.record_step("drill-0").unwrap();
+        files::write(&checkpoint, "").unwrap();
+        files::write(&repo.path(HISTORY).join("lab-0.quiz-offered"), "").unwrap();
+
+        reset_course(&repo, true).unwrap();
+
+        assert!(files::read(&repo.path(file)).unwrap().contains("todo!(\"lab 0.1\")"));
+        assert!(Progress::load(&repo).unwrap().exercises.is_empty());
+        assert!(!checkpoint.exists() && !repo.path(HISTORY).join("lab-0.quiz-offered").exists());
+        let backup = repo.path("progress-backup/001");
+        assert_eq!(files::read(&backup.join(file)).unwrap(), answer);
+        assert!(files::read(&backup.join(PROGRESS)).unwrap().contains("drill-0"));
     }
 
     #[test]

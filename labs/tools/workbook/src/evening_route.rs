@@ -81,6 +81,11 @@ mod tests {
     }
 
     #[test]
+    fn the_score_knows_the_same_route() {
+        assert_eq!(formats::main_path::EVENING_EXERCISES.map(ExerciseId::of), EVENING_ROUTE);
+    }
+
+    #[test]
     fn the_capstone_counts_only_with_all_five_answers() {
         let (_folder, repo) = repository::fixture::small_workbook();
         for id in EVENING_ROUTE {

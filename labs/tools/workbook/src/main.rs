@@ -93,7 +93,11 @@ enum Task {
     /// Reset an exercise (0.3) or a whole lab (0) to its starter; your code is backed up
     Reset {
         /// The exercise or the lab
-        what: LabName,
+        #[arg(required_unless_present = "all")]
+        what: Option<LabName>,
+        /// Begin the course again: reset all labs, and your progress
+        #[arg(long, conflicts_with = "what")]
+        all: bool,
         /// Reset without asking
         #[arg(long)]
         yes: bool,
@@ -207,7 +211,8 @@ fn run(repo: &Repo, task: Option<Task>) -> Result<bool> {
         Some(Task::Watch { lab }) => watch::watch(repo, lab).map(done),
         Some(Task::Show { exercise, all, open }) => show::show(repo, exercise, all, open).map(done),
         Some(Task::Hint { exercise, all }) => hints::hint(repo, exercise, all).map(done),
-        Some(Task::Reset { what, yes }) => answers::reset(repo, what, yes).map(done),
+        Some(Task::Reset { what: Some(what), yes, .. }) => answers::reset(repo, what, yes).map(done),
+        Some(Task::Reset { what: None, yes, .. }) => answers::reset_course(repo, yes).map(done),
         Some(Task::Solution { exercise, stage, give_up, key }) => {
             let gives_up = give_up.then_some(key.as_deref());
             match stage {
@@ -225,7 +230,7 @@ fn run(repo: &Repo, task: Option<Task>) -> Result<bool> {
         }
         Some(Task::New { folder }) => updater::new(&folder).map(done),
         Some(Task::Nodes(command)) => command.run(),
-        Some(Task::Drill(options)) => drill_runner::run(repo, &options, evening_route::record_capstone),
+        Some(Task::Drill(options)) => drill_runner::run(repo, &options, overview::finish_capstone),
         Some(Task::Author) => unreachable!("`main` passes it on"),
     }
 }

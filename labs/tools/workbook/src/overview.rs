@@ -13,7 +13,7 @@ use terminal::say;
 
 use crate::checkpoint;
 use crate::evening::Evening;
-use crate::evening_route::{CAPSTONE, EXPERIMENT, TO_BREAK, has_passed_step, ids_in};
+use crate::evening_route::{CAPSTONE, EXPERIMENT, TO_BREAK, has_passed_step, ids_in, record_capstone};
 use crate::next::{self, current_with, next_from, next_in_lab};
 
 pub(crate) fn overview(repo: &Repo) -> Result<()> {
@@ -106,6 +106,17 @@ pub(crate) fn next_in_evening(repo: &Repo, evening: &Evening, unscored: &[Exerci
         None => offer_last_steps(repo)?,
     }
     evening.offer_main_path(repo);
+    Ok(())
+}
+
+/// Records a passed `drill all`, and names the next step, in the evening or else in Graduation.
+pub(crate) fn finish_capstone(repo: &Repo) -> Result<()> {
+    record_capstone(repo)?;
+    if let Some(evening) = Evening::find(repo, &Progress::load(repo)?)? {
+        println!();
+        return next_in_evening(repo, &evening, &[]);
+    }
+    say!("  {}  The rest of Graduation: {}", "Next".bold(), repo.book().url("graduation.html"));
     Ok(())
 }
 

@@ -43,7 +43,7 @@ pub(crate) fn score_all(repo: &Repo, names: &[LabName], all: bool, json: bool) -
         let one = if reports.len() == 1 { reports.remove(0) } else { Value::Array(reports) };
         println!("{one:#}");
     } else if is_default && passed {
-        // The screen of a few named exercises has no next step once they pass.
+        // The score does not know the order of the evening.
         if let Some(evening) = Evening::for_defaults(repo)? {
             overview::next_in_evening(repo, &evening, &[])?;
         }

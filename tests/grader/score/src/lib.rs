@@ -202,7 +202,6 @@ fn run(lab: &Lab) -> Result<ExitCode, Error> {
     }));
     let task = if chosen.last() == Some(&lab.subject.len()) { rows.pop() } else { None };
     let may_offer_quiz = arguments.seed.is_none() && !arguments.in_process && !lab.has_programs();
-    let is_design_alone = rows.is_empty() && task.is_some() && arguments.seed.is_none();
     let screen = screen::Screen {
         lab: lab.id,
         package: lab.package,
@@ -212,7 +211,6 @@ fn run(lab: &Lab) -> Result<ExitCode, Error> {
         rows: &rows,
         task: task.as_ref(),
         offers_quiz: may_offer_quiz && quiz_offer::make_once(lab, catalog, &rows, &digests),
-        follows_core: is_design_alone && quiz_offer::core_passes(lab, catalog, &rows, &digests),
         filtered_out: exercises.len() - chosen.len(),
         seed: arguments.seed,
         seconds: begun.elapsed().as_secs_f64(),

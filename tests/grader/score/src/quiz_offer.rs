@@ -21,12 +21,7 @@ pub(crate) fn make_once(lab: &Lab, catalog: &Catalog, rows: &[Row], digests: &BT
 /// Whether each of the learner's core exercises passes, in `rows` or else when it was last scored.
 ///
 /// `digests` identifies the current code. An earlier result counts only if it is for that code.
-pub(crate) fn core_passes(
-    lab: &Lab,
-    catalog: &Catalog,
-    rows: &[Row],
-    digests: &BTreeMap<String, u64>,
-) -> bool {
+fn core_passes(lab: &Lab, catalog: &Catalog, rows: &[Row], digests: &BTreeMap<String, u64>) -> bool {
     let Some(folder) = settings::history(lab.id).filter(|_| lab.is_learners()) else { return false };
     let report = folder.join(format!("lab-{}.json", lab.id));
     let earlier = Report::read(&report).unwrap_or_default().exercises;

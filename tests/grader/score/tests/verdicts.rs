@@ -280,7 +280,7 @@ fn main() -> ExitCode {
         ("untouched", "untouched", &[], 101),
         ("untouched_in_a_narrow_window", "untouched", &[], 101),
         ("the_core_is_written", "core", &[], 0),
-        ("the_design_task_follows_the_core", "design_is_untouched", &[], 0),
+        ("the_drill_follows_the_core", "design_is_untouched", &[], 0),
         ("every_extra_is_demanded", "core", &["--include-ignored"], 101),
         ("only_ignored_extras_run", "core", &["--ignored"], 101),
         ("an_extra_is_named", "core", &["9.2"], 101),
@@ -514,8 +514,9 @@ fn drill_after_design() -> Result<(), Failed> {
         command.env("INSTA_WORKSPACE_ROOT", root.path()).env_remove("SCORE_JSON");
         Ok(String::from_utf8(command.arg(id).output()?.stdout)?)
     };
-    assert!(!run("design_is_slow", "9.3")?.contains(DRILL), "the core has not passed");
-    run("right", "9.1")?;
+    let screen = run("design_is_slow", "9.3")?;
+    assert!(screen.contains("Next      9.1 Twice"), "the core has not passed:\n{screen}");
+    assert!(run("right", "9.1")?.contains(DRILL), "the last core exercise was scored alone");
     assert!(!run("design_panics", "9.3")?.contains(DRILL), "the design is not done");
     let screen = run("design_is_slow", "9.3")?;
     assert!(screen.contains(DRILL) && screen.contains("Then      Chapter 10"), "{screen}");

@@ -97,7 +97,7 @@ pub(crate) fn render(
         !promises[index].experiments.iter().any(|experiment| blame::is_elsewhere(experiment, failing))
     };
     let (mut text, mut failures, mut last) = (String::new(), String::new(), String::new());
-    let (mut unwritten, mut skipped) = (0, 0);
+    let (mut unwritten, mut skipped) = (Vec::new(), Vec::new());
     for (index, promise) in promises.iter().enumerate() {
         let verdict = verdict(promise, promises);
         let name = name(promise, &verdict, failing);
@@ -111,8 +111,8 @@ pub(crate) fn render(
             PromiseVerdict::Kept(experiment) => {
                 text += &item(&"✓".green().to_string(), &format!("{name}: {}.", experiment.script.kept));
             }
-            PromiseVerdict::Untested(Untested::Unwritten) => unwritten += 1,
-            PromiseVerdict::Skipped => skipped += 1,
+            PromiseVerdict::Untested(Untested::Unwritten) => unwritten.push(name),
+            PromiseVerdict::Skipped => skipped.push(name),
             // The report has just credited this exercise, so "not tested" alone would seem to contradict it.
             PromiseVerdict::Untested(Untested::Impossible(why))
                 if in_incidents.contains(&promise.exercise) =>
@@ -157,10 +157,17 @@ pub(crate) fn render(
         }
     }
 
-    for (count, reason) in [(unwritten, "not written yet"), (skipped, "the drill ended when a node hung")] {
-        if count > 0 {
-            text += &item("-", &format!("{} not tested: {reason}.", counted(count)));
+    for (names, reason) in [(unwritten, "not written yet"), (skipped, "the drill ended when a node hung")] {
+        if names.is_empty() {
+            continue;
         }
+        let mut sentence = format!("{} not tested: {reason}.", counted(names.len()));
+        // The story of a broken promise needs the rest of the screen.
+        if featured.is_none() {
+            let subject = if names.len() == 1 { "It is" } else { "They are" };
+            sentence += &format!(" {subject}: {}.", names.join("; "));
+        }
+        text += &item("-", &sentence);
     }
     if promises.is_empty() { text } else { format!("\n  {}\n{text}{failures}{last}", "Promises".bold()) }
 }

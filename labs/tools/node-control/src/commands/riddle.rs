@@ -14,12 +14,10 @@ use terminal::say;
 
 use self::toolbox::Row;
 use super::cluster::{self, UpOptions};
-use crate::discovery::pid_files;
-use crate::lifecycle::{self, copies};
 use crate::topology::riddle::{Riddle, candidates, latest_path};
 use crate::topology::without::{self, Missing, Without};
 use crate::topology::{FIRST_PORT, Plan, Shape, first_port};
-use crate::{locks, ports};
+use crate::{lifecycle, locks, ports};
 
 /// The options of `riddle`.
 #[derive(Args)]
@@ -137,24 +135,17 @@ fn print_ways_on(repo: &Repo, chapter: u32, again: &str) {
     if Plan::load(repo).is_some_and(|plan| is_riddle(&plan)) {
         say!("  Stop the nodes:          cargo workbook cluster down");
     }
-    say!("  See your next step:      cargo workbook\n");
+    println!();
+    repo.print_next_step(chapter);
+    println!();
 }
 
-/// Starts the nodes, and returns the first one's port. Running nodes are replaced only if they belong to an
-/// earlier riddle.
+/// Starts the nodes in place of any earlier ones, and returns the first one's port.
 fn start(repo: &Repo, riddle: Riddle, requested: Option<u16>) -> Result<u16> {
     let _lock = locks::nodes(repo)?;
-    let mut preferred = FIRST_PORT;
-    match Plan::load(repo) {
-        Some(earlier) if is_riddle(&earlier) => {
-            lifecycle::down(repo)?;
-            preferred = earlier.port;
-        }
-        Some(other) if pid_files::is_running(repo, &other) => {
-            bail!("{} is running. Stop it first: cargo workbook cluster down", other.describe())
-        }
-        _ => copies::copy_before_deleting(repo)?,
-    }
+    locks::require_no_drill(repo)?;
+    let preferred = Plan::load(repo).filter(is_riddle).map_or(FIRST_PORT, |earlier| earlier.port);
+    lifecycle::remove_earlier_nodes(repo)?;
     let shape = Shape::of_chapter(riddle.chapter);
     let nodes_at = |port| Plan { shape, port, ..Plan::default() }.nodes();
     let port = ports::choose(repo, requested, preferred, nodes_at)?;

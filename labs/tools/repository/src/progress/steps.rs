@@ -2,14 +2,18 @@
 //! its own.
 
 use anyhow::Result;
-use formats::finished_steps::{drill_key, riddle_key};
+use colored::Colorize;
+use formats::catalog::Catalog;
+use formats::finished_steps::{FinishedSteps, drill_key, riddle_key};
+use formats::main_path::{self, Line};
 use formats::report::State;
 use lessons::exercise_id::ExerciseId;
 use lessons::exercises::Exercise;
 use lessons::labs::Lab;
+use terminal::say;
 
 use super::{LastScore, Progress};
-use crate::repo::Repo;
+use crate::repo::{Repo, here};
 
 impl Progress {
     /// Forgets the drill that has tested this answer, because the answer was replaced by the starter. A lab's
@@ -23,6 +27,20 @@ impl Progress {
 }
 
 impl Repo {
+    /// Prints the step that follows a drill or a riddle of this lab. Call this after the step was recorded.
+    pub fn print_next_step(&self, lab: u32) {
+        let Some(catalog) = Catalog::read(&self.root, lab) else { return };
+        let finished = FinishedSteps::read(&self.root);
+        let lines = main_path::after_step(&self.root, &catalog, &finished, |path| here().show(path));
+        // The later steps would push the report off the screen.
+        for Line { label, text, .. } in lines.iter().take_while(|line| line.label != "Then") {
+            match *label {
+                "Next" => say!("  {}  {text}", label.bold()),
+                _ => say!("        {:<8} {text}", label.to_lowercase()),
+            }
+        }
+    }
+
     /// Records that the step with this key has passed.
     pub fn record_step(&self, key: &str) -> Result<()> {
         Progress::edit(self, |progress| progress.entry(key).state = LastScore::Was(State::Passed)).map(drop)

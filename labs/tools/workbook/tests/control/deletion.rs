@@ -63,6 +63,9 @@ fn each_command_that_deletes_running_nodes_copies_them() {
         ("cluster up", "rm target/cluster/shape.toml; cargo workbook cluster down"),
         ("cluster up", r#"(eval "$(cargo workbook scratch)")"#),
         ("riddle 1", "cargo workbook riddle 1"),
+        ("cluster up", "cargo workbook riddle 1"),
+        ("cluster up", "touch broken; ! cargo workbook drill 4"),
+        ("riddle 1", "! cargo workbook drill client --server /bin/false cat"),
     ] {
         expect(&format!("cargo workbook {up} > log; fill; {command}; {HAS_KEY}"), &[COPIED, DELETED]);
     }

@@ -18,6 +18,25 @@ fn a_fault_that_cannot_be_injected_gives_no_verdict() {
 
 #[test]
 #[ignore = "uses the book's ports"]
+fn a_drill_replaces_running_nodes_and_ends_with_the_next_step() {
+    let workbook = Workbook::new();
+    let script = r#"
+        ln -s "$(readlink labs)/../tests" tests
+        cargo workbook cluster up --shape star > log; cargo workbook drill 1"#;
+    workbook.expect(script, &["to make room", "Recovered.", "Next  1.1 "]);
+}
+
+#[test]
+#[ignore = "uses the book's ports"]
+fn neither_a_riddle_nor_another_drill_replaces_the_nodes_of_a_drill() {
+    let script = r#"
+        "$WORKBOOK" drill 1 > drill.log & await PONG ha-cli -p 7000 PING; kill -STOP $!
+        cargo workbook riddle 1 || cargo workbook drill 1 || ha-cli -p 7000 PING"#;
+    Workbook::new().expect(script, &["a drill is running", "a drill is running", "PONG"]);
+}
+
+#[test]
+#[ignore = "uses the book's ports"]
 fn a_failed_start_counts_only_if_the_learners_code_may_have_run() {
     let workbook = Workbook::new();
     workbook.install("ha-server", "echo panicked; exit 101");

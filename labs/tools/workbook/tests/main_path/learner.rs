@@ -84,8 +84,13 @@ impl Learner {
 
     /// The screen of `cargo test -p lab-N`.
     pub(crate) fn score(&self, lab: u32) -> String {
+        self.score_only(lab, &[])
+    }
+
+    /// The screen of `cargo test -p lab-N -- IDS`.
+    pub(crate) fn score_only(&self, lab: u32, ids: &[&str]) -> String {
         let answers = Vec::from_iter(self.answers.iter().map(|(id, answer)| format!("{id}={answer}")));
-        self.screen(&mut stand_in_lab::command(&self.repo.root, lab, &answers.join(" ")))
+        self.screen(stand_in_lab::command(&self.repo.root, lab, &answers.join(" ")).args(ids))
     }
 
     fn screen(&self, command: &mut Command) -> String {

@@ -31,12 +31,15 @@ fn assert_overview(copy: &TempDir, parts: &[&str]) -> String {
 }
 
 #[test]
-fn the_design_task_comes_first_then_the_drill_the_riddle_and_the_next_chapter() {
+fn the_drill_comes_first_then_the_riddle_the_design_task_and_the_next_chapter() {
     let copy = untouched_copy();
     pass_core(&copy, 1, None);
-    let design = ["core: 3 of 3", "Next  1.10 ", "http://localhost:3000/ch01-design-task.html#"];
-    assert_overview(&copy, &design);
-    assert_overview(&copy, &["Next  1.10 ", "Then  cargo workbook drill 1", "Then  Chapter 2", "watch 1.10"]);
+    assert_overview(
+        &copy,
+        &["core: 3 of 3", "Next  cargo workbook drill 1", "Then  cargo workbook riddle 1"],
+    );
+    let page = "http://localhost:3000/ch01-design-task.html#";
+    assert_overview(&copy, &["riddle 1", "Then  1.10 ", page, "Then  Chapter 2", "watch 1.10"]);
     assert!(assert_says(&copy, &["hint"], "hint 1.10\n").contains("You can skip the design task"));
 
     let stars = Stars { safe: true, live: true, ..Stars::default() };

@@ -38,8 +38,6 @@ pub(crate) struct Screen<'a> {
     pub(crate) task: Option<&'a Row>,
     /// Whether to offer the quiz, because the core passes for the first time.
     pub(crate) offers_quiz: bool,
-    /// Whether the design task was scored alone, and the core passed when it was last scored.
-    pub(crate) follows_core: bool,
     pub(crate) filtered_out: usize,
     pub(crate) seed: Option<u64>,
     pub(crate) seconds: f64,

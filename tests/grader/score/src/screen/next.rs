@@ -1,6 +1,7 @@
 //! The end of a screen: the next exercise, or the steps after the core.
 
 use std::fmt::Write;
+use std::path::PathBuf;
 
 use colored::Colorize;
 use formats::finished_steps::FinishedSteps;
@@ -12,9 +13,6 @@ use crate::{report, snapshot};
 
 impl Screen<'_> {
     pub(super) fn next_step(&self, out: &mut String, layout: Layout) {
-        if self.follows_core && self.task.is_some_and(is_done) {
-            return self.after_core(out, |_| true);
-        }
         match self.first_open(|row| !row.is_ignored) {
             Some(next) => self.next_exercise(out, next, layout),
             None if self.is_empty() && self.own_tests.is_some() => {
@@ -23,9 +21,22 @@ impl Screen<'_> {
             None if self.is_empty() => {
                 indented(out, "  ", "No exercise of this lab matches. `-- --list` lists all exercises.\n");
             }
-            None if self.filtered_out == 0 && self.seed.is_none() && self.passes() => self.finished(out),
+            None if self.seed.is_some() || self.own_tests == Some(false) => {}
+            None if self.filtered_out == 0 && self.passes() => self.finished(out),
+            None if self.package.starts_with("lab-") => self.after_selection(out),
             None => {}
         }
+    }
+
+    /// Names the next step after a score of some exercises, which all pass, or of the design task alone.
+    fn after_selection(&self, out: &mut String) {
+        // The verdict on an unfinished design has said what to do.
+        if self.rows.is_empty() && !self.task.is_some_and(is_done) {
+            return;
+        }
+        let (root, finished) = self.finished_steps();
+        let lines = main_path::after_step(&root, self.catalog, &finished, |path| self.folder.show(path));
+        print_lines(out, lines);
     }
 
     /// The row to work on, among those for which `is_candidate` returns true.
@@ -145,16 +156,19 @@ impl Screen<'_> {
 
     /// Prints those lines of the steps after the core for which `is_shown` returns true.
     fn after_core(&self, out: &mut String, is_shown: impl Fn(&Line) -> bool) {
+        let (root, finished) = self.finished_steps();
+        let steps = AfterCore::find(&root, self.catalog, &finished);
+        let lines = steps.lines(&self.book, |path| self.folder.show(path));
+        print_lines(out, lines.into_iter().filter(is_shown));
+    }
+
+    /// The repository root, and the steps that are finished after this run.
+    fn finished_steps(&self) -> (PathBuf, FinishedSteps) {
         let root = snapshot::root(self.lab).unwrap_or_default();
         let mut finished = FinishedSteps::read(&root);
         // The result of this run is saved only after its screen is printed.
         finished.absorb(&report::of(self));
-        let steps = AfterCore::find(&root, self.catalog, &finished);
-        let lines = steps.lines(&self.book, |path| self.folder.show(path));
-        for Line { label, text, .. } in lines.into_iter().filter(is_shown) {
-            field(out, label, &if label == "Next" { text.bold().to_string() } else { text });
-        }
-        out.push('\n');
+        (root, finished)
     }
 
     fn finished(&self, out: &mut String) {
@@ -177,6 +191,13 @@ impl Screen<'_> {
             field(out, "Extra", &format!("{}  (optional)\n", self.replay(&exercise.id, None)));
         }
     }
+}
+
+fn print_lines(out: &mut String, lines: impl IntoIterator<Item = Line>) {
+    for Line { label, text, .. } in lines {
+        field(out, label, &if label == "Next" { text.bold().to_string() } else { text });
+    }
+    out.push('\n');
 }
 
 fn is_done(task: &Row) -> bool {

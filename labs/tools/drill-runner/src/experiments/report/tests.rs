@@ -110,6 +110,13 @@ fn a_promise_without_an_experiment_admits_that_its_exercise_ran_in_the_incidents
 }
 
 #[test]
+fn the_promises_of_unwritten_exercises_are_named() {
+    let text = report(&kept(&["5.1"]), &[]);
+    let (_, names) = text.split_once("not tested: not written yet.").unwrap();
+    assert!(names.contains("a majority of all (5.2)") && !names.contains("(5.1)"), "{text}");
+}
+
+#[test]
 fn no_experiment_starts_after_a_hang() {
     let (mut promises, hang) = (kept(&["5.1"]), Hang::default());
     hang.note(Some(&NodeFailure { name: "master".into(), cause: Cause::Hang }));
