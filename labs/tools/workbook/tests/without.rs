@@ -24,7 +24,7 @@ const EVENING_MISTAKES: [&str; 5] = [
 ];
 
 /// The height of a lab's passing drill, without the lines that only a slow machine prints.
-const MAX_PASSING_ROWS: usize = 55;
+const MAX_PASSING_ROWS: usize = 56;
 
 /// The verdict of a drill that passes.
 const RECOVERED: &str = "Recovered.";

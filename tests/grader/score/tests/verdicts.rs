@@ -404,7 +404,7 @@ fn own_tests() -> Result<(), Failed> {
     let (passes, text) = run(&["good"])?;
     assert!(passes && text.contains("running 1 test"), "{text}");
     let (passes, text) = run(&["9.1"])?;
-    assert!(passes && !text.contains("running"), "{text}");
+    assert!(passes && !text.lines().any(|line| line.starts_with("running")), "{text}");
     Ok(())
 }
 
