@@ -12,7 +12,7 @@ pub fn must_bump_epoch(me: NodeId, my_epoch: Epoch, other: NodeId, other_epoch: 
     // <exercise 9.8 must_bump_epoch>
     todo!("lab 9.8")
     // </exercise>
-    // Optional extra. See chapter 9, "Epoch collisions".
+    // Optional extra. See Operations, "Epoch collisions".
 }
 
 /// Returns a new configuration epoch for this node, without a vote. This is used after a slot was migrated
@@ -27,5 +27,5 @@ pub fn bump_epoch(my_epoch: Epoch, current: Epoch, others: impl IntoIterator<Ite
     // <exercise 9.8 bump_epoch>
     todo!("lab 9.8")
     // </exercise>
-    // Optional extra. See chapter 9, "Epoch collisions".
+    // Optional extra. See Operations, "Epoch collisions".
 }

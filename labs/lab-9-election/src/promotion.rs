@@ -31,5 +31,5 @@ pub fn promotion_steps(my_epoch: Epoch, election_epoch: Epoch, slots: &SlotSet) 
     // <exercise 9.6>
     todo!("lab 9.6")
     // </exercise>
-    // Optional extra. See chapter 9, "Promoting the winner".
+    // Optional extra. See Operations, "Promoting the winner".
 }

@@ -59,7 +59,7 @@ pub fn is_orphan(shard: &Shard) -> bool {
     // <exercise 9.10 is_orphan>
     todo!("lab 9.10")
     // </exercise>
-    // Optional extra. See chapter 9, "After the failover: replica migration".
+    // Optional extra. See chapter 9, "After a failover: replica migration".
 }
 
 /// Returns the master to which this replica migrates, if any. All of these conditions must hold:
@@ -78,5 +78,5 @@ pub fn destination(now: Millis, candidate: &MigrationCandidate, shards: &[Shard]
     // <exercise 9.10 destination>
     todo!("lab 9.10")
     // </exercise>
-    // Optional extra. See chapter 9, "After the failover: replica migration".
+    // Optional extra. See chapter 9, "After a failover: replica migration".
 }
