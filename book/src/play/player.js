@@ -101,7 +101,7 @@ export class Player {
             return;
         }
         this.reset(plan.scene);
-        this.plan = plan;
+        this.plan = this.block.setup ? { ...plan, settings: { ...this.block.settings, ...plan.settings } } : plan;
         this.at = this.seen = Math.min(at, this.length);
         this.started = true;
     }
@@ -302,7 +302,10 @@ export class Player {
 
     /** This run as a part of the page's address. */
     get address() {
-        return toAddress({ ...this.plan, at: this.at });
+        // A scene's own settings often name the cause of its failure, so the address has only those that differ.
+        const isChanged = ([name, value]) => !this.block.setup || value !== this.block.settings[name];
+        const settings = Object.fromEntries(Object.entries(this.plan.settings).filter(isChanged));
+        return toAddress({ ...this.plan, settings, at: this.at });
     }
 
     /** Puts the run into the address, at a pace that browsers allow. */

@@ -17,8 +17,16 @@ export class Question {
         });
         this.choices = make("fieldset", { class: "play-question" }, make("legend", {}, withCode(block.question)), choices);
         this.reply = make("div", { class: "play-answer", "aria-live": "polite" });
-        this.root = make("div", {}, this.choices, this.reply);
+        /** Says why the choices are disabled, until the reader starts the run. */
+        this.note = make("p", { class: "play-final", hidden: true });
+        this.root = make("div", {}, this.choices, this.note, this.reply);
+        /** The chapter's text that gives the answer away. */
+        const below = element.parentElement.nextElementSibling;
+        this.outcome = below?.matches("details.outcome") ? below : null;
         this.restore();
+        const watchOutcome = () => this.outcome?.open && this.giveAway();
+        this.outcome?.addEventListener("toggle", watchOutcome);
+        watchOutcome();
         // The reader may guess in another tab, or on a later page of the history while this page waits in the browser's cache.
         for (const type of ["storage", "pageshow"]) addEventListener(type, () => this.restore());
     }
@@ -38,6 +46,7 @@ export class Question {
         const guess = isFinal ? final : withStorage(storage => storage.getItem(this.key));
         if (guess !== null) for (const choice of choices) choice.checked = choice.value === guess;
         if (isFinal) this.disable();
+        if (isFinal && !this.hasBegun) this.showNote();
         return isFinal;
     }
 
@@ -46,8 +55,23 @@ export class Question {
         this.choices.title = t("A guess is final once the run has begun.");
     }
 
+    showNote() {
+        this.note.hidden = false;
+        this.note.textContent = this.chosen
+            ? t("Your guess is final, because you have seen the run or its answer. Play it to get the verdict.")
+            : t("You have seen the answer, so you can no longer guess.");
+    }
+
+    /** Something else than the run shows the answer, so the guess is final, even if there is none. */
+    giveAway() {
+        this.disable();
+        this.storeAsFinal();
+        if (!this.hasBegun) this.showNote();
+    }
+
     /** Makes the guess final. This must happen before the reader sees anything that gives the answer away. */
     lock() {
+        this.hasBegun = this.note.hidden = true;
         if (this.choices.disabled) return;
         this.disable();
         // A reader who has neither guessed nor seen the answer may still guess at the next start.
@@ -61,16 +85,14 @@ export class Question {
 
     /** Says whether the guess was right and why, with `more` below. */
     answer(...more) {
-        this.disable();
-        this.storeAsFinal();
+        this.lock();
+        this.giveAway();
         const { guesses, answer, because } = this.block;
         const guess = [...this.choices.elements].indexOf(this.chosen) + 1;
         const correction = sentences(guess && t("Not quite."), t("The answer: {answer}", { answer: guesses[answer - 1] }));
         const verdict = guess === answer ? t("You guessed right.") : correction;
         this.reply.replaceChildren(make("p", { class: "play-verdict" }, withCode(verdict)), make("p", {}, withCode(because)), ...more);
-        // The chapter's text that would have given the answer away.
-        const below = this.element.parentElement.nextElementSibling;
-        if (below?.matches("details.outcome")) below.open = true;
+        if (this.outcome) this.outcome.open = true;
         reveal(this.reply, this.element);
     }
 }

@@ -1,5 +1,6 @@
 // A run as the engine computed it, and its state at any moment.
 
+import { matches } from "./acts.js";
 import { legs } from "./delivery.js";
 import { TOGETHER, highlights } from "./highlights.js";
 
@@ -61,8 +62,11 @@ export class Run {
         return this.links[until(this.links, at) - 1];
     }
 
-    /** Counts the writes so far by their outcome. A lost write was acknowledged, so it counts as both. */
-    tally(at) {
+    /**
+     * Counts the writes so far by their outcome. A lost write was acknowledged, so it counts as both. `offered` has the acts of the
+     * scene's buttons, which the reader has not typed.
+     */
+    tally(at, offered = []) {
         const count = { acknowledged: 0, refused: 0, unanswered: 0, lost: 0, untracked: 0 };
         for (const write of this.writes) {
             if (write.at > at) break;
@@ -73,7 +77,8 @@ export class Run {
         for (const write of this.typed.filter(write => write.answered <= at)) {
             count[write.outcome]++;
             if (write.lost !== null && write.lost <= at) count.lost++;
-            if (write.untracked !== null && write.untracked <= at) count.untracked++;
+            const isOffered = offered.some(wanted => matches(this.plan.acts[write.act], wanted));
+            if (write.untracked !== null && write.untracked <= at && !isOffered) count.untracked++;
         }
         return count;
     }

@@ -19,6 +19,21 @@ const SPEEDS = [[t("slow motion"), 0.1], [t("real time"), 1], [t("2 × faster"),
 /** The engine refuses longer commands. */
 const LONGEST_COMMAND = 64 * 1024;
 
+/** Scrolls the log to its newest line. Spare room below that line pushes a half-visible top line out of the box. */
+function scrollToEnd(log) {
+    log.style.removeProperty("--spare");
+    log.scrollTop = log.scrollHeight;
+    const edge = log.getBoundingClientRect().top;
+    const entry = [...log.children].findLast(entry => entry.getBoundingClientRect().top < edge);
+    if (!entry) return;
+    const { top, bottom } = entry.getBoundingClientRect();
+    const lineHeight = parseFloat(getComputedStyle(entry).lineHeight);
+    // Scroll positions are rounded, so a line that lacks less than a pixel is whole.
+    const nextLine = Math.min(bottom, top + Math.ceil((edge - top - 1) / lineHeight) * lineHeight);
+    log.style.setProperty("--spare", `${Math.max(0, nextLine - edge)}px`);
+    log.scrollTop = log.scrollHeight;
+}
+
 export class View {
     constructor(player) {
         this.player = player;
@@ -43,7 +58,7 @@ export class View {
         this.gauges = offers("client-output-buffer-limit") ? new Gauges() : null;
         this.log = make("div", { class: "play-log", role: "log", tabindex: 0, "aria-label": t("What happens") });
         // The answer takes space from the log, whose newest line must stay in view.
-        new ResizeObserver(([{ target }]) => { target.scrollTop = target.scrollHeight; }).observe(this.log);
+        new ResizeObserver(([{ target }]) => scrollToEnd(target)).observe(this.log);
         this.tally = make("p", { class: "play-tally" });
         this.hands = new Hands(player);
         const others = [this.hands.root, this.terminal(), this.more(), this.share()];
@@ -163,6 +178,7 @@ export class View {
         this.copied = make("textarea", { class: "play-copied", readonly: true, hidden: true, "aria-label": t("Copied text") });
         const recorded = player.element.querySelector(".recorded figure");
         const unfold = ({ target }) => {
+            this.reply?.question.giveAway();
             target.setAttribute("aria-expanded", player.element.toggleAttribute("unfolded"));
             bringIntoView(recorded);
         };
@@ -266,8 +282,8 @@ export class View {
 
     /** Counts the writes. Where clients take a lock and write no steady load, it counts the lock's holders instead. */
     count() {
-        const { run, at, scene } = this.player;
-        const tally = run.tally(at);
+        const { run, at, scene, block } = this.player;
+        const tally = run.tally(at, block.steps?.flatMap(step => step.acts));
         const isAboutLock = grants(run, at).length > 0 && !run.plan.acts.some(act => act.do === "load");
         const holders = Math.max(0, ...heldLocks(run, at).map(lock => lock.holders));
         const writes = tally.unanswered
@@ -292,7 +308,7 @@ export class View {
             this.log.append(make("p", { class: line.kind }, make("span", { class: "at" }, clock(line.at)), " ", ...withCode(line.text)));
         }
         this.told = lines.map(key);
-        this.log.scrollTop = this.log.scrollHeight;
+        scrollToEnd(this.log);
         const seen = player.lines.filter(line => line.at <= Math.min(player.seen, player.length));
         this.marks.replaceChildren(...seen.map(line => make("i", { class: line.kind, style: `inset-inline-start:${100 * line.at / player.length}%` })));
     }

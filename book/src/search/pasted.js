@@ -31,6 +31,12 @@
     /** `name:value` or `name=value`. Only a name with an underscore may have a space or nothing after its colon. */
     const FIELD = /\b([a-z]\w*_\w+)[:=] ?([\w.*-]*)|\b([a-z][\w-]*)[:=]([\w.*-]+)/g;
 
+    /** The end of a log line's prefix: the time, and a mark for the level. */
+    const LOG_LEVEL = /\d\d:\d\d:\d\d\.\d+ ([.*#-]) /;
+    const WARNING = "#";
+    /** Each line of a pasted log is a search of its own, so only this many are looked up singly. */
+    const MAX_LINES = 12;
+
     const shared = Reflect.get(globalThis, "haSearch");
 
     /**
@@ -142,7 +148,7 @@
      * @param {string} query
      * @param {string[]} urls The URL of each section.
      */
-    const matches = (index, query, urls) => {
+    const textMatches = (index, query, urls) => {
         const messages = messageScores(query);
         const stems = (/** @type {string} */ text) => new Set(index.pipeline.run(lowerWordsOf(text)));
         const [asked, fields] = [stems(query), fieldsOf(query)];
@@ -159,6 +165,30 @@
             const message = messages.get(urls[Number(ref)]) ?? 0;
             return { ref, doc, score: Math.max(message, ...quotes) + Math.max(0, ...items) + fieldScore(fields, fieldsOf(list)) };
         }));
+    };
+
+    /**
+     * The messages of a pasted log, the warnings first. The search bar has removed the line breaks.
+     * @param {string} query
+     */
+    const logLinesOf = query => {
+        const [, ...parts] = query.split(LOG_LEVEL);
+        const lines = parts.flatMap((level, index) => (index % 2 ? [] : [{ level, text: parts[index + 1] }]));
+        const rank = (/** @type {{ level: string }} */ { level }) => Number(level !== WARNING);
+        return lines.sort((one, other) => rank(one) - rank(other)).map(({ text }) => text);
+    };
+
+    /**
+     * Like `textMatches`, but a log begins with the best section for each line. Otherwise its longest line would win,
+     * although the first warning is more often the cause.
+     * @param {Index} index
+     * @param {string} query
+     * @param {string[]} urls
+     */
+    const matches = (index, query, urls) => {
+        const lines = logLinesOf(query).slice(0, MAX_LINES);
+        const firsts = lines.length > 1 ? lines.flatMap(line => textMatches(index, line, urls).slice(0, 1)) : [];
+        return [...firsts, ...textMatches(index, query, urls)];
     };
 
     /**

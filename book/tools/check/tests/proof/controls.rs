@@ -269,7 +269,7 @@ fn an_experiment_follows_its_controls() {
 
 #[test]
 fn a_riddle_follows_its_buttons() {
-    with_each_device("ch01-design-task.html", |user| {
+    with_each_device("ch01-one-replica.html", |user| {
         user.reader.value("element('ha-riddle')");
         user.activate("first()");
         user.activate("labelled('Show a hint')");
@@ -300,7 +300,7 @@ fn a_promise_follows_its_buttons() {
 #[test]
 fn a_quiz_takes_each_kind_of_answer() {
     let part = |selector: &str| find(&format!("ha-quiz[data-mixed] {selector}"));
-    with_each_device("ch02-design-task.html", |user| {
+    with_each_device("ch02-wait-and-consistency.html", |user| {
         user.activate(&part(".quiz-chapters summary"));
         user.check(&part("[type=checkbox]"));
         user.reader.holds("haQuiz.storage.isRead(haQuiz.bank.chapters[0])");

@@ -10,7 +10,6 @@ use crate::browser::{PAGES, Reader, elements, on_disk, serve};
 
 const HELPERS: &str = include_str!("promises.js");
 const FAILOVER: &str = "ch05-failing-over.html";
-const RIDDLE: &str = "ch05-design-task.html";
 
 /// The promises that are tested with real clicks. Without the first, a node panics. The second exists in both
 /// chapter 5 (sentinels) and chapter 9 (cluster).
@@ -67,7 +66,7 @@ fn the_riddles_of_a_chapter_show_different_symptoms() {
         reader.assert_no_errors();
     }
 
-    open(&mut reader, RIDDLE, "#riddle=cut.of", "ha-riddle");
+    open(&mut reader, FAILOVER, "#riddle=cut.of", "ha-riddle");
     reader.holds("part('[role=status]').innerText.includes('cut off')");
     reader.click("first()");
     let mut missing = reader.value("tryAll()");
@@ -77,7 +76,7 @@ fn the_riddles_of_a_chapter_show_different_symptoms() {
         assert_ne!(missing, before);
     }
     let address = reader.value("address()");
-    open(&mut reader, RIDDLE, address.as_str().expect("a text"), "ha-riddle");
+    open(&mut reader, FAILOVER, address.as_str().expect("a text"), "ha-riddle");
     assert_eq!(reader.value("tryAll()"), missing);
     reader.value("playIt().then(() => null)");
     reader.value("differently()");

@@ -44,6 +44,7 @@ fn the_quiz_works_in_a_browser() {
     by_keyboard_with_a_screen_reader(reader);
     the_review_rules_match_the_terminal_quiz(reader);
     a_score_appears_only_after_an_attempt(reader);
+    a_stored_result_counts_after_its_question_has_moved(reader);
     trying_every_choice_earns_nothing(reader);
     the_score_of_a_round_says_why_it_differs_from_the_total(reader);
     a_mixed_round_begins_with_its_chapter_and_repeats_only_attempted_ones(reader);
@@ -165,6 +166,15 @@ fn a_score_appears_only_after_an_attempt(reader: &mut Reader) {
     reader.holds("answer(false).exercise === '5.4' && part('.quiz-count').textContent.startsWith('0 of ')");
 }
 
+/// The key and the record are those that readers' browsers hold, from when this question was on `ch02-offsets.html`.
+fn a_stored_result_counts_after_its_question_has_moved(reader: &mut Reader) {
+    let (key, record) =
+        ("ha-quiz/question/wait-one-byte-short", r#"{"streak":1,"misses":2,"at":1700000000000}"#);
+    reader.value(&format!("localStorage.clear(); localStorage.setItem('{key}', '{record}')"));
+    open(reader, "ch02-wait-and-consistency.html", 800);
+    reader.holds("select('[data-exercise=\"2.7\"]'); rightAnswers() === 1");
+}
+
 fn trying_every_choice_earns_nothing(reader: &mut Reader) {
     begin(reader, 800);
     reader.value("unfold()");
@@ -188,7 +198,7 @@ fn the_score_of_a_round_says_why_it_differs_from_the_total(reader: &mut Reader) 
 }
 
 fn a_mixed_round_begins_with_its_chapter_and_repeats_only_attempted_ones(reader: &mut Reader) {
-    open(reader, DESIGN_TASK, 800);
+    open(reader, CHAPTER, 800);
     reader.value("localStorage.clear(); select('[data-mixed]')");
     assert_eq!(reader.value("chaptersOf(play(true))"), "5555555555");
     reader.value("attempt(2, { misses: 1 })");
@@ -201,7 +211,7 @@ fn a_mixed_round_begins_with_its_chapter_and_repeats_only_attempted_ones(reader:
 
 fn a_mixed_round_has_ten_questions_and_repeats_missed_ones(reader: &mut Reader) {
     begin(reader, 800);
-    open(reader, DESIGN_TASK, 800);
+    open(reader, CHAPTER, 800);
     reader.value("select('[data-mixed]'); [1, 2, 3, 4].forEach(chapter => attempt(chapter, { streak: 1 }))");
     reader.holds(
         "var missed = play(false); new Set(missed).size === 10 && /^5{5}[1234]{5}$/.test(chaptersOf(missed))",

@@ -68,3 +68,72 @@ fn a_guess_stays_final_in_other_tabs_and_after_a_reload() {
     reader.value("experiment()");
     reader.holds(&format!("{IS_FINAL} && !part('[type=radio]:checked')"));
 }
+
+#[test]
+fn whatever_shows_the_answer_makes_the_guess_final_and_a_note_says_so() {
+    const NOTE: &str = "part('.play-final').checkVisibility() && part('.play-final').textContent";
+    let Some(mut reader) = Reader::new() else { return };
+    let scene = ("introduction.html".into(), 0);
+    reader.visit(&scene, 1280, "");
+    reader.click("part('[type=radio]')");
+    reader.click("part('[data-host=redis-1]')");
+    reader.click("labelled('Recorded run')");
+    reader.holds(IS_FINAL);
+    reader.visit(&scene, 1280, "");
+    reader.shows(NOTE, "Your guess is final");
+    reader.value("stepUntil(answer)");
+    reader.shows("answer()", "Not quite.");
+    reader.holds(&format!("!({NOTE})"));
+
+    reader.visit(&("ch01-one-replica.html".into(), 0), 1280, "");
+    reader.click("part('.play').closest('.scene').nextElementSibling.querySelector('summary')");
+    reader.value(&format!("until(() => {IS_FINAL})"));
+    reader.shows(NOTE, "you can no longer guess");
+    reader.assert_no_errors();
+}
+
+#[test]
+fn the_write_of_a_button_is_not_called_typed() {
+    let Some(mut reader) = Reader::new() else { return };
+    reader.visit(&("ch08-redirection.html".into(), 0), 1280, "");
+    reader.value("stepUntil(answer)");
+    reader.holds("player().run.typed.some(write => write.untracked !== null)");
+    reader.holds("part('.play-tally').textContent.endsWith(' 0 lost')");
+}
+
+#[test]
+fn the_address_of_an_incident_names_no_cause() {
+    let Some(mut reader) = Reader::new() else { return };
+    for (index, name) in ["twilio", "jepsen", "kubeblocks", "buildkite", "grab"].into_iter().enumerate() {
+        let scene = ("ch11-real-incidents.html".into(), index);
+        reader.visit(&scene, 1280, "");
+        assert_eq!(reader.value(&format!("document.querySelectorAll('main h2')[{index}].id")), name);
+        let address = reader.value("player().address");
+        let address = address.as_str().expect("a text");
+        assert!(address.ends_with(&format!(".{name}.1.2000~~~load.0.client.500")), "{address}");
+        if name == "grab" {
+            reader.visit(&scene, 1280, address);
+            reader.holds("player().started && player().plan.settings.clients === 'cluster-no-refresh'");
+        }
+    }
+}
+
+#[test]
+fn the_log_begins_with_a_whole_line() {
+    /// Whether the top of the log's box cuts through some of its text.
+    const IS_CUT: &str = "(() => {
+        const [edge, range] = [part('.play-log').getBoundingClientRect().top, new Range()];
+        range.selectNodeContents(part('.play-log'));
+        const lines = [...range.getClientRects()].filter(({ height }) => height < 30);
+        return lines.some(({ top, bottom }) => top < edge - 2 && bottom > edge + 2);
+    })()";
+    let Some(mut reader) = Reader::new() else { return };
+    for width in [360, 1280] {
+        reader.visit(&("ch09-election.html".into(), 0), width, "");
+        for count in 2..9 {
+            reader.value(&format!("stepUntil(() => lines().length >= {count})"));
+            reader.value("new Promise(requestAnimationFrame).then(() => new Promise(requestAnimationFrame))");
+            reader.holds(&format!("!{IS_CUT}"));
+        }
+    }
+}

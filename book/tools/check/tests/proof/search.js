@@ -166,6 +166,7 @@
         "runbooks.html#switchover": [
             "switch over to a replica",
             "switching over",
+            "切换到从节点",
             "switch over in a cluster",
             "switch-over with Sentinel",
             "FAILOVER target HOST and PORT is not a replica",
@@ -174,6 +175,9 @@
         "reference-sentinel.html#events-of-a-failover": [
             "1:X 26 Dec 2026 03:12:45.120 # -failover-abort-slave-timeout master mymaster 10.0.0.1 6379",
         ],
+        "ch01-setting-up-replication.html#three-ways": ["add a replica", "how to add replicas", "添加从节点"],
+        "graduation.html#moving-to-production": ["migrate to redis"],
+        "ch03-read-write-splitting.html#read-write-splitting": ["从节点读取"],
         "runbooks.html#backup": ["how to back up"],
         "ch02-offsets.html#the-backlog": ["back log"],
         "ch05-failing-over.html#what-is-lost": ["splitbrain"],
@@ -182,6 +186,12 @@
             "Connection with replica … lost",
             "1:M 26 Dec 2026 03:12:45.120 # Disconnecting timedout replica (streaming sync): 10.0.0.2:6379",
             "1:M 26 Dec 2026 03:12:45.120 * Connection with replica redis-1.redis.svc:6379 lost.",
+            [
+                "# Disconnecting timedout replica (streaming sync): 10.0.0.2:6379",
+                "* Replica 10.0.0.2:6379 asks for synchronization",
+                "* Unable to partial resync with replica 10.0.0.2:6379 for lack of backlog (Replica request was: 1).",
+                "* Starting BGSAVE for SYNC with target: replicas sockets",
+            ].map(line => `1:M 26 Dec 2026 03:12:45.120 ${line}`).join("\n"),
         ],
         "troubleshooting.html#masterdown": ["Connection with master lost.", "Connection with primary lost."],
     };

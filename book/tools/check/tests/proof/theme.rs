@@ -36,6 +36,15 @@ fn a_page_supports_keyboard_navigation_and_printing() {
 }
 
 #[test]
+fn a_copy_button_fits_a_finger_on_a_phone() {
+    let Some(mut reader) = Reader::new() else { return };
+    reader.open("ch01-setting-up-replication.html", 360);
+    let buttons = "[...document.querySelectorAll('pre.session .copy')].filter(one => one.checkVisibility())";
+    reader.holds(&format!("{buttons}.length > 0 && {buttons}.every(button => button.offsetHeight >= 40)"));
+    reader.assert_no_errors();
+}
+
+#[test]
 fn the_cheat_sheet_has_every_chapter_and_prints_on_about_six_pages() {
     let Some(mut reader) = Reader::new() else { return };
     let titles = |selector: &str| {

@@ -53,7 +53,7 @@ fn experiments_riddles_and_questions_are_chinese(reader: &mut Reader) {
     open(reader, FAILOVER, "#without-a-majority-of-all");
     reader.value("element('ha-promises')");
     reader.holds("isChinese('.fork p') && isChinese('.promise-toggle')");
-    open(reader, "ch05-design-task.html", "");
+    open(reader, FAILOVER, "");
     reader.value("element('ha-riddle')");
     reader.click("first()");
     reader.holds("isChinese('.riddle-choices button') && isChinese('.riddle-experiment p')");
@@ -96,6 +96,17 @@ fn words_without_spaces_are_found(reader: &mut Reader) {
             "{first}.some(result => result.querySelector('.teaser em')?.textContent === '{word}')"
         ));
     }
+}
+
+#[test]
+fn a_search_result_begins_with_the_translated_title_of_its_chapter() {
+    let Some(reader) = &mut Reader::new() else { return };
+    open(reader, "introduction.html", "?search=扩容");
+    reader.value("until(() => document.querySelector('#mdbook-searchresults li')).then(() => null)");
+    let titles = "[...document.querySelectorAll('.chapter a')].map(link => link.textContent.trim())";
+    let starts = "Object.values(search.index.documentStore.docs).map(doc => doc.breadcrumbs.split(' » ')[0])";
+    let unknown = format!("[...new Set({starts})].filter(start => !{titles}.includes(start))");
+    assert_eq!(reader.value(&unknown), json!([]));
 }
 
 #[test]
