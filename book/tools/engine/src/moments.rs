@@ -22,6 +22,8 @@ pub(crate) struct Moments {
     holds: Vec<(&'static str, String)>,
     /// Whether a slot migrates in this scene. Other scenes do not report redirections.
     pub(crate) slots_move: bool,
+    /// Whether the last `SENTINEL FAILOVER` had the option `COORDINATED`. The log does not say so.
+    pub(crate) is_coordinated: bool,
 }
 
 impl Moments {
@@ -36,8 +38,12 @@ impl Moments {
         }
     }
 
+    fn is_known(&self, name: &str, about: &str) -> bool {
+        self.holds.iter().any(|(held, other)| *held == name && other == about)
+    }
+
     fn is_new(&mut self, name: &'static str, about: &str) -> bool {
-        let is_known = self.holds.iter().any(|(held, other)| *held == name && other == about);
+        let is_known = self.is_known(name, about);
         if !is_known {
             self.holds.push((name, about.into()));
         }
@@ -200,6 +206,14 @@ impl Moments {
                 let text =
                     format!("The quorum of {quorum} is reached: {master} is objectively down (ODOWN).");
                 return self.begins(now, "odown", master, text);
+            }
+            // Only a coordinated failover needs an election.
+            ["Executing", "user", "requested", "FAILOVER", ..] if !self.is_coordinated => {
+                let text = format!("{host} starts the requested failover. It needs no election.");
+                return self.begins(now, "failover-forced", host, text);
+            }
+            ["+try-failover", ..] if self.is_known("failover-forced", host) => {
+                return self.ends(&["failover-forced"], host);
             }
             ["+try-failover", ..] => (
                 "election-started",

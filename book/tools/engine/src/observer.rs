@@ -225,8 +225,12 @@ impl Observer {
         }
     }
 
-    /// Records a command that the reader is about to type at any host, in case it is a write.
+    /// Records a command that the reader is about to type at any host, in case it is a write or a failover.
     pub(crate) fn expect_command(&mut self, world: &World<'_>, act: usize, args: &ArgsBuf) {
+        let words = args.as_args();
+        if words.is(0, "sentinel") && words.is(1, "failover") {
+            self.moments.is_coordinated = words.is(3, "coordinated");
+        }
         self.typed.expect(act, args, world, &self.roster);
     }
 
