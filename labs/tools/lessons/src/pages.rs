@@ -17,7 +17,7 @@ pub fn chapter_of(name: &str) -> Option<u32> {
     digits.parse().ok().filter(|_| digits.len() == 2)
 }
 
-/// The page with a chapter's design task, drill and extras. Only chapters 1 to 9 have one.
+/// The page with a chapter's design task and extras. Only chapters 1 to 9 have one.
 pub fn design_task(chapter: u32) -> String {
     format!("ch{chapter:02}-design-task.md")
 }
