@@ -166,7 +166,8 @@ fn a_score_appears_only_after_an_attempt(reader: &mut Reader) {
     reader.holds("answer(false).exercise === '5.4' && part('.quiz-count').textContent.startsWith('0 of ')");
 }
 
-/// The key and the record are those that readers' browsers hold, from when this question was on `ch02-offsets.html`.
+/// The key and the record are those that readers' browsers hold, from when this question was on
+/// `ch02-offsets.html`.
 fn a_stored_result_counts_after_its_question_has_moved(reader: &mut Reader) {
     let (key, record) =
         ("ha-quiz/question/wait-one-byte-short", r#"{"streak":1,"misses":2,"at":1700000000000}"#);
